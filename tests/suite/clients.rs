@@ -16,31 +16,6 @@ fn fewer_requests_fail_if_a_node_that_loses_most_packets_is_removed() {
 }
 
 #[test]
-fn each_scenario_answers_its_question_at_the_start_of_a_line() {
-    for (command, start) in [
-        ("run hung-node", "No hung node is detected"),
-        ("run restart-loop", "A restart loop:"),
-        ("run circuit-breaker", "failover time     mean 1.2 s"),
-        ("run paused-lease-holder", "An old leader accepts 9"),
-        (
-            "run paused-lease-holder --set clients.fencing_tokens=true",
-            "writes            none conflict; fencing tokens reject 9",
-        ),
-        ("run fencing", "writes            none conflict"),
-        ("why hung-node --set cluster.heartbeats_by=application", "n0 began to hang at"),
-    ] {
-        let text = hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout;
-        assert!(text.lines().any(|line| line.starts_with(start)), "{command}: {text}");
-    }
-}
-
-#[test]
-fn a_sweep_shows_the_failed_requests_of_its_rows() {
-    let text = hbsim_ok(&["sweep", "circuit-breaker", "--sweep", "clients.retries=0,1"]).stdout;
-    assert!(text.contains("failed requests") && text.contains(" 30.8 "), "{text}");
-}
-
-#[test]
 #[ignore = "long: run by .ci/all"]
 fn the_built_in_sweep_shows_large_numbers_of_failed_requests() {
     let text = hbsim_ok(&["sweep", "failed-requests"]).stdout;

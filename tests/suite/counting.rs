@@ -43,24 +43,6 @@ fn a_sweep_in_conditions_shows_what_its_runs_have_counted() {
 }
 
 #[test]
-fn every_command_names_the_faults_for_which_its_runs_are_too_short() {
-    let scenario =
-        format!("conditions = 'zone'\ncluster.nodes = 100\nreplications = 10\n{MONITOR}");
-    let sentence = "The runs are too short for network outages, VM migrations and host updates to \
-        occur a few times; with as many runs, that needs duration=2d.";
-    for command in
-        ["run -", "sweep - --sweep timeout=3s,5s", "compare - first", "compare - --topologies pull"]
-    {
-        let text = text(&scenario, command);
-        assert!(text.contains(sentence), "{command}: {text}");
-
-        let arguments = Vec::from_iter(command.split(' ').chain(["--format", "csv"]));
-        let beside_csv = hbsim_with_input(&scenario, &arguments).stderr;
-        assert!(beside_csv.contains(sentence), "{command}: {beside_csv}");
-    }
-}
-
-#[test]
 fn the_suggested_duration_is_long_enough_for_the_fault() {
     for (fault, name, duration) in [
         ("kind = 'pause', nodes = 'each', mtbf = '10m', for = '9s'", "", ""),
@@ -209,28 +191,6 @@ fn tune_keeps_the_packet_loss_of_the_file() {
         let count = number(&result["current"]["false_positives"]);
         assert_eq!(count > 0.0, has_loss, "{command}: {count}");
         assert!(!output.stderr.contains("replace"), "{command}: {}", output.stderr);
-    }
-}
-
-#[test]
-fn conditions_that_lose_more_packets_than_the_file_replace_its_loss_in_tune() {
-    let scenario = format!("cluster.nodes = 4\nnetwork.loss = 0\n{MONITOR}");
-    let output = hbsim_with_input(&scenario, &["tune", "-", "--in", "wan", "--format", "csv"]);
-    for remark in ["the conditions wan replace network.loss = 0", "too short to contain network"] {
-        assert!(output.stderr.contains(remark), "{}", output.stderr);
-    }
-}
-
-#[test]
-fn a_count_of_zero_has_its_upper_limit() {
-    // Three events in the simulated time, and a little for the rare pauses of the monitor in a zone.
-    let scenario = format!("cluster.nodes = 4\nduration = '61m'\nwarmup = '1m'\n{MONITOR}");
-    for (options, row, limit) in [
-        ("", "false positives in 60 min 0 ", "at most 72 a day"),
-        (" --replications 4", "false positives in 4 h 0 ", "at most 19 a day"),
-    ] {
-        let text = text(&scenario, &format!("tune -{options}"));
-        assert!(text.contains(row) && text.contains(limit), "{text}");
     }
 }
 

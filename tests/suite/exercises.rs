@@ -82,23 +82,6 @@ fn answers_only_change_the_keys_that_the_task_names() {
 }
 
 #[test]
-fn a_run_begins_with_its_goals_and_then_gives_the_task_or_the_lesson() {
-    for (quorum, grade, mark, text) in [
-        ("quorum=1", "The scenario misses 1 of 2 goals.", "✗", "A partition splits seven nodes"),
-        ("quorum=4", "All goals are met.", "✓", "Neither side of a partition"),
-    ] {
-        let output = hbsim(&["run", "6-split-brain", "--set", quorum, "--all"]).stdout;
-        let parts = Vec::from_iter(output.split("\n\n"));
-        assert_eq!(parts[0], grade);
-        assert!(
-            parts[1].contains(&format!("{mark}  false_positives_per_run below 4 ")),
-            "{output}"
-        );
-        assert!(parts[2].starts_with(text) && output.matches(text).count() == 1, "{output}");
-    }
-}
-
-#[test]
 fn each_lesson_names_the_next_exercise() {
     let lessons =
         fs::read_to_string(project().join("scenarios/exercises/lessons.md")).expect("lessons");

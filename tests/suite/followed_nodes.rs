@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::program::{hbsim, hbsim_ok, json_of};
+use crate::program::{hbsim_ok, json_of};
 
 /// 20 crashes, pauses of which a few are longer than the timeout, and a partition.
 const LARGE: &str = "benches/large.toml --set detector.timeout=10s";
@@ -101,63 +101,6 @@ mod exhaustive {
     }
 }
 
-#[test]
-fn only_large_clusters_are_sampled_and_the_output_says_so() {
-    let small = "--set duration=20s --set faults=[{kind='crash',nodes='n7',at='1s'}] --set \
-        detector.timeout=10s";
-    for (command, expected) in [
-        ("run --nodes 1001", Some("of 1001 nodes per run")),
-        ("run --nodes 1000", None),
-        ("run --nodes 1001 --set clients.rate=1/s", None),
-        ("run --nodes 1001 --set topology.follow=all", None),
-    ] {
-        let text = hbsim_ok(
-            &format!("{command} benches/large.toml {small}").split(' ').collect::<Vec<_>>(),
-        )
-        .stdout;
-        let line = text.lines().find(|line| line.starts_with("followed"));
-        assert_eq!(
-            line.map(|line| expected.is_some_and(|part| line.contains(part))),
-            expected.map(|_| true),
-            "{text}"
-        );
-    }
-    for command in ["why --crash 1", "run --trace - --from 10s --max-events 100000"] {
-        let text = hbsim_ok(
-            &format!("{command} benches/large.toml --nodes 1001 {small}")
-                .split(' ')
-                .collect::<Vec<_>>(),
-        )
-        .stdout;
-        assert!(text.contains("n7") && text.contains("dead"), "{command}");
-    }
-}
-
-#[test]
-fn a_sweep_warns_about_timeouts_in_which_gossip_cannot_spread_and_says_what_it_samples() {
-    let sweep = [
-        "sweep",
-        "benches/large.toml",
-        "--set",
-        "faults=[]",
-        "--set",
-        "duration=5s",
-        "--nodes",
-        "1001",
-    ];
-    for (timeouts, has_warning) in
-        [("detector.timeout=3s,10s", true), ("detector.timeout=10s,20s", false)]
-    {
-        let output = hbsim_ok(&[&sweep[..], &["--sweep", timeouts]].concat());
-        assert_eq!(output.stderr.contains("too short"), has_warning, "{}", output.stderr);
-        assert!(
-            output.stdout.replace('\n', " ").contains("from a sample of the nodes"),
-            "{}",
-            output.stdout
-        );
-    }
-}
-
 /// A clock that drifts by almost nothing makes phi keep all intervals.
 #[test]
 fn phi_gives_the_same_results_if_it_keeps_only_sums() {
@@ -180,23 +123,6 @@ fn phi_gives_the_same_results_if_it_keeps_only_sums() {
             );
         }
     }
-}
-
-#[test]
-fn a_limit_for_verdicts_needs_all_nodes() {
-    let output =
-        hbsim(&["check", "gossip", "--set=follow=sample", "--set", "verdict.limit={rate='6/m'}"]);
-    assert!(
-        output.code == Some(2) && output.stderr.contains("set topology.follow to \"all\""),
-        "{}",
-        output.stderr
-    );
-}
-
-#[test]
-fn clients_are_refused_only_if_a_sample_was_asked_for() {
-    let output = hbsim(&["check", "gossip", "--set", "follow=sample", "--set", "clients.rate=1/s"]);
-    assert!(output.stderr.contains("set topology.follow to \"all\""), "{}", output.stderr);
 }
 
 #[test]

@@ -163,35 +163,6 @@ fn the_answer_says_how_many_large_messages_are_lost() {
 }
 
 #[test]
-fn another_topology_does_not_inherit_the_size_of_an_entry() {
-    let shown = hbsim(GOSSIP, "show - --resolved --set topology=swim").stdout;
-    assert!(shown.contains("entry_bytes = 12\n"), "{shown}");
-}
-
-#[test]
-fn a_message_beyond_udp_is_an_error_that_names_the_way_out() {
-    for (text, command) in [
-        (GOSSIP, "run -"),
-        (GOSSIP, "check -"),
-        (GOSSIP, "explain -"),
-        (GOSSIP, "why -"),
-        (GOSSIP, "tune -"),
-        (GOSSIP, "sweep - --sweep timeout=8s,9s"),
-        (HIERARCHY, "run -"),
-        (HIERARCHY, "why -"),
-    ] {
-        let ProgramOutput { stderr, code, .. } = hbsim(text, command);
-
-        let names_both = stderr.contains("70036 bytes, but UDP carries at most 65507")
-            && stderr.contains("--set network.transport=tcp");
-        assert!(code == Some(2) && names_both, "{command}: {stderr}");
-    }
-    for text in [GOSSIP, HIERARCHY] {
-        assert_eq!(hbsim(text, "run - --set network.transport=tcp").code, Some(0));
-    }
-}
-
-#[test]
 fn in_a_sweep_or_a_comparison_only_that_row_is_too_large() {
     let topologies = "compare - --nodes 20 --set topology=centralized --set entry_bytes=4000 \
         --topologies pull,gossip";

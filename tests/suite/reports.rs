@@ -250,41 +250,6 @@ fn texts_of_a_scenario_are_escaped() {
 }
 
 #[test]
-fn a_report_that_cannot_be_made_gives_an_error_and_no_file() {
-    let (folder, file) = folder_with_scenario("reports-errors");
-    let [out, report, missing] = ["out", "report.html", "missing"].map(|name| folder.join(name));
-    let in_missing = missing.join("report.html");
-    hbsim_ok(&["run", utf8(&file), "--quiet", "--out", utf8(&out)]);
-    let assert_error = |arguments: &[&str], code: i32, words: &str| {
-        let output = hbsim(arguments);
-        assert_eq!(
-            (output.code, output.stdout.as_str()),
-            (Some(code), ""),
-            "{arguments:?}: {}",
-            output.stderr
-        );
-        assert!(output.stderr.contains(words), "{arguments:?}: {}", output.stderr);
-        assert!(output.stderr.contains("\n  = ") || code == 3, "there is help: {}", output.stderr);
-        assert_eq!(
-            fs::read_dir(&folder).expect("the folder can be read").count(),
-            2,
-            "{arguments:?}"
-        );
-    };
-    for (arguments, code, words) in [
-        (["report", utf8(&missing), "-o", utf8(&report)], 2, "missing does not exist"),
-        (["report", utf8(&folder), "-o", utf8(&report)], 2, "contains no results"),
-        (["report", utf8(&out), "-o", utf8(&folder)], 3, "it exists and is not a file"),
-        (["report", utf8(&out), "-o", utf8(&in_missing)], 3, "the folder does not exist"),
-        (["run", utf8(&file), "--report", utf8(&in_missing)], 3, "the folder does not exist"),
-        (["run", utf8(&file), "--report", "chart.png"], 2, "cannot write .png files"),
-        (["run", utf8(&file), "--report", "-"], 2, "standard output already contains the result"),
-    ] {
-        assert_error(&arguments, code, words);
-    }
-}
-
-#[test]
 fn no_report_is_made_from_damaged_records_or_those_of_another_engine_revision() {
     let (folder, file) = folder_with_scenario("reports-records");
     let [out, report] = ["out", "report.html"].map(|name| folder.join(name));
@@ -457,20 +422,5 @@ fn each_chart_of_a_page_can_be_written_by_its_name_with_a_title_and_a_subtitle()
             assert!(!pictures.contains(&svg), "{command}: {name}");
             pictures.push(svg);
         }
-    }
-}
-
-#[test]
-fn a_wrong_choice_of_a_chart_says_what_is_possible() {
-    let chart = scratch("reports-wrong-name").join("chart.svg");
-    for (options, words) in [
-        (&["--title", "Mine"][..], "need a file that ends in .svg"),
-        (&["--report", utf8(&chart), "--chart", "pie"], "the names are durations, "),
-        (&["--report", utf8(&chart), "--chart", "heat-map"], "a sweep of exactly two numbers"),
-        (&["--report", utf8(&chart), "--chart", "leaders"], "it has durations, "),
-    ] {
-        let output = hbsim(&[&["run", "game"], options].concat());
-        assert!(output.code == Some(2) && output.stderr.contains(words), "{}", output.stderr);
-        assert!(!chart.exists());
     }
 }

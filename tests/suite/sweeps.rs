@@ -8,7 +8,7 @@ use hbsim_base::config::Document;
 use hbsim_sim::sweep::Sweep;
 use hbsim_test_support::project;
 
-use crate::program::{hbsim, hbsim_ok, hbsim_with_input, shows};
+use crate::program::{hbsim, hbsim_ok, shows};
 
 /// The files in `tests/data/sweeps`, with the number of combinations before and after the condition
 /// `where`.
@@ -109,34 +109,4 @@ fn commands_for_one_scenario_reject_a_sweep() {
     }
     let text = fs::read_to_string(project().join(file)).expect("the sweep");
     assert_eq!(hbsim_ok(&["show", file]).stdout, text);
-}
-
-#[test]
-fn a_sweep_warns_once_about_timeouts_that_are_too_short() {
-    for (topology, options, expected) in [
-        ("centralized", "detector.timeout=2s,3s,9s", Some("in 2 of 6 cells")),
-        (
-            "centralized",
-            "detector.timeout=3s,9s --dry-run",
-            Some("topology.interval=5s, detector.timeout=3s"),
-        ),
-        ("gossip", "detector.timeout=3s,9s --dry-run", Some("in 1 of 4 cells")),
-        ("gossip", "detector.timeout=20s,40s --dry-run", None),
-        ("centralized", "detector.timeout=6s,9s", None),
-    ] {
-        let scenario = format!(
-            "duration = '5m'\ncluster.nodes = 4\ntopology.kind = '{topology}'\n\
-             detector.kind = 'timeout'"
-        );
-        let command = format!("sweep - --sweep topology.interval=1s,5s --sweep {options}");
-        let output = hbsim_with_input(&scenario, &command.split(' ').collect::<Vec<_>>());
-        let context = format!("{topology}, {options}: {}", output.stderr);
-        assert_eq!(output.code, Some(0), "{context}");
-        assert_eq!(
-            output.stderr.matches("too short").count(),
-            usize::from(expected.is_some()),
-            "{context}"
-        );
-        assert!(output.stderr.contains(expected.unwrap_or_default()), "{context}");
-    }
 }

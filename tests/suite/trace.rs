@@ -123,13 +123,3 @@ fn out_writes_a_complete_file_or_none() {
     }
     assert_eq!(fs::read_dir(&folder).expect("the folder can be read").count(), 1);
 }
-
-#[test]
-fn the_options_of_a_trace_need_one() {
-    for option in ["--run=0", "--from=1s", "--until=9s", "--of=n0", "--among=n0", "--max-events=9"]
-    {
-        let output = hbsim(&["run", TINY, option]);
-        assert!(output.code == Some(2) && output.stderr.contains("--trace"), "{option}");
-        assert_eq!(hbsim(&["run", TINY, option, "--format=csv"]).code, Some(2), "{option}");
-    }
-}

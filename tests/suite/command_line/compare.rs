@@ -9,20 +9,6 @@ use crate::csv_table::CsvTable;
 use crate::program::{hbsim, hbsim_ok, hbsim_with_input, scratch, utf8};
 
 #[test]
-fn further_runs_do_not_make_the_crashes_differ() {
-    let folder = scratch("compare-further-runs");
-    let small = "duration = '2m'\ncluster.nodes = 5\ntopology.kind = 'centralized'\n\
-                 detector = { kind = 'timeout', timeout = '3s' }\n\
-                 faults = [{ kind = 'crash', nodes = 'n2', at = '1m' }]\n";
-    for (name, runs) in [("a.toml", 3), ("b.toml", 2), ("c.toml", 4)] {
-        let text = format!("replications = {runs}\n{small}");
-        fs::write(folder.join(name), text).expect("the file can be written");
-    }
-    let remarks = hbsim_ok(&["compare", utf8(&folder), "--format", "csv"]).stderr;
-    assert!(remarks.contains("have the same 2 crashes in the runs that all have."), "{remarks}");
-}
-
-#[test]
 fn a_row_equals_the_result_of_run_with_the_same_changes() {
     let changes =
         ["--set", "faults.0.nodes=n3", "--seed", "7", "--replications", "3", "--format", "csv"];
@@ -50,24 +36,6 @@ fn a_folder_contains_scenarios_in_the_order_of_their_names() {
     let table = CsvTable::parse(&hbsim_ok(&["compare", utf8(&folder), "--format", "csv"]).stdout);
     assert_eq!(table.column("scenario"), ["a", "b"]);
     assert_eq!(hbsim_with_input(small, &["compare", "-"]).code, Some(0));
-}
-
-#[test]
-fn invalid_arguments_are_rejected_before_anything_runs() {
-    let empty = scratch("compare-empty");
-    for (arguments, words) in [
-        (&["compare"][..], "required"),
-        (&["compare", utf8(&empty)], "there are no scenarios in the folder"),
-        (&["compare", "first", "fist"], "did you mean first?"),
-        (&["compare", "-", "-"], "standard input can be used only once"),
-        (&["compare", "first", "--format", "html"], "invalid value"),
-        (&["compare", "first", "pull", "--set", "topology.probe_timeout=2s"], "probe_timeout"),
-        (&["compare", "first", "--set", "cluster.nodes=100000000", "--memory", "1GB"], "first: "),
-    ] {
-        let output = hbsim(arguments);
-        assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""), "{arguments:?}");
-        assert!(output.stderr.contains(words), "{arguments:?}\n{}", output.stderr);
-    }
 }
 
 #[test]

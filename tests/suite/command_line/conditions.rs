@@ -68,21 +68,6 @@ fn logs_replace_only_what_they_can_measure() {
 }
 
 #[test]
-fn measured_conditions_say_what_they_rest_on() {
-    for (base, about, has_estimates, loss) in [
-        (&[][..], "as measured in gc.log, with the rare faults of zone", true, 0.0001),
-        (&["--in", "wan"], "as measured in gc.log, with the rare faults of wan", true, 0.001),
-        (&["--in", "quiet"], "judged by gc.log alone (17.1 min)", false, 0.0001),
-    ] {
-        let file: toml::Table =
-            hbsim_ok(&[&["show"], &LOGS[2..], base].concat()).stdout.parse().expect("TOML");
-        assert_eq!(file["about"].as_str(), Some(about));
-        assert_eq!(file["notes"].to_string().contains("are estimates"), has_estimates, "{about}");
-        assert_eq!(file["loss"].as_float(), Some(loss), "{about}");
-    }
-}
-
-#[test]
 fn several_and_gzipped_logs_are_read() {
     let folder = scratch("several-logs");
     let text = fs::read(LOGS[3]).expect("the log");
@@ -105,35 +90,13 @@ fn several_and_gzipped_logs_are_read() {
 }
 
 #[test]
-fn the_time_between_two_files_of_pings_is_a_silence_unless_it_is_long() {
-    let files = ["a.log", "b.log"].map(|name| scratch(&format!("rotated-{name}")).join(name));
-    for (second_start, note) in
-        [(160, "A gap of 61 s"), (3700, "Skipped 60 min in which ping was not running")]
-    {
-        for (file, start) in files.iter().zip([0, second_start]) {
-            let reply = |n| {
-                format!(
-                    "[{}.001] 64 bytes from a: icmp_seq={n} ttl=9 time=1 ms\n",
-                    1_700_000_000 + n
-                )
-            };
-            fs::write(file, (start..start + 100).map(reply).collect::<String>())
-                .expect("it can be written");
-        }
-        let notes = hbsim_ok(&["show", "--ping", utf8(&files[0]), utf8(&files[1])]).stderr;
-        assert!(notes.replace('\n', " ").contains(note), "{notes}");
-    }
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
 fn results_do_not_need_their_logs() {
     let folder = scratch("results-without-logs");
     let [log, out, report] = ["ping.log", "out", "report.html"].map(|name| folder.join(name));
     fs::copy(LOGS[1], &log).expect("the log can be copied");
     hbsim_ok(
         &[
-            &["run", "yarn", "--ping", utf8(&log), "--out", utf8(&out), "--report", utf8(&report)],
+            &["run", "game", "--ping", utf8(&log), "--out", utf8(&out), "--report", utf8(&report)],
             &SMALL[..],
         ]
         .concat(),
@@ -167,40 +130,6 @@ fn each_node_meets_each_event_of_a_log_once_in_a_period() {
         let json: serde_json::Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
         let found = json[0]["false_positives"].as_f64().expect("a count") / 2000.0;
         assert!((found - share).abs() < 0.03, "{event}: {found}");
-    }
-}
-
-#[test]
-fn wrong_conditions_and_logs_are_refused() {
-    for (arguments, error) in [
-        (&["run", "first", "--in", "cloud"][..], "one of quiet, rack, zone, busy, wan"),
-        (
-            &["run", "first", "--in", "scenarios/first.toml"],
-            "`duration` is not a key of [conditions]",
-        ),
-        (&["show", "--in", "scenarios/first.toml", "--gc", LOGS[3]], "not a conditions file: line"),
-        (&["run", "first", "--ping", LOGS[3]], "gc.log holds no replies"),
-        (&["run", "zone"], "--in zone"),
-        (&["show"], "<SCENARIO>"),
-        (&["show", "--gc", LOGS[3], "--nodes", "5"], "need a scenario"),
-    ] {
-        let output = hbsim(arguments);
-        assert!(output.code == Some(2) && output.stderr.contains(error), "{}", output.stderr);
-    }
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn every_result_names_its_logs_and_what_they_cannot_show() {
-    for command in
-        [&["run"][..], &["explain"], &["compare", "eureka"], &["sweep", "--sweep", "seed=1,2"]]
-    {
-        let output = hbsim_ok(&[command, &["tikv-store"], &LOGS, &SMALL].concat()).stdout;
-        let words = output.split_whitespace().collect::<Vec<_>>().join(" ");
-        assert!(
-            words.contains("as measured in ping.log and gc.log") && words.contains("cannot show"),
-            "{output}"
-        );
     }
 }
 

@@ -3,19 +3,7 @@
 use std::fs;
 use std::process::Stdio;
 
-use crate::program::{command, hbsim, run, wait};
-
-#[test]
-fn one_unmet_expectation_is_enough_for_code_1_and_quiet_prints_only_that() {
-    let both =
-        "expect=[{ metric = \"crashes\", above = 0 }, { metric = \"crashes\", above = 1000 }]";
-    let run = ["run", "first", "--replications", "10", "--format", "csv", "--set", both];
-    let output = hbsim(&run);
-    assert_eq!((output.code, output.stderr.lines().count()), (Some(1), 2), "{}", output.stderr);
-    let quiet = hbsim(&[&run[..], &["--quiet"]].concat());
-    assert_eq!((quiet.code, quiet.stderr.lines().count()), (Some(1), 1), "{}", quiet.stderr);
-    assert!(quiet.stderr.contains("above 1000"), "{}", quiet.stderr);
-}
+use crate::program::{command, run, wait};
 
 /// Commands that print to standard output.
 const PRINTING: [&[&str]; 12] = [
@@ -66,11 +54,4 @@ fn a_full_disk_gives_code_3() {
         let message = "error: cannot write to standard output: ";
         assert!(output.stderr.starts_with(message), "{arguments:?}: {}", output.stderr);
     }
-}
-
-#[test]
-fn an_unreadable_file_gives_code_3() {
-    let output = hbsim(&["run", "scenarios"]);
-    assert_eq!(output.code, Some(3));
-    assert!(output.stderr.starts_with("error: cannot read scenarios: "), "{}", output.stderr);
 }

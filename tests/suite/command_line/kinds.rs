@@ -44,14 +44,6 @@ fn one_line_names_what_was_dropped_chosen_or_replaced() {
     }
 }
 
-/// The first parameter of the preset is the threshold of phi, which the new detector lacks.
-#[test]
-fn check_labels_the_settings_that_are_left() {
-    let line = "check cassandra --nodes 3 --set detector={kind='timeout',timeout='9s'}";
-    let output = hbsim("", line).stdout;
-    assert!(output.contains("settings for --set    cassandra.max_local_pause_in_ms="), "{output}");
-}
-
 #[test]
 fn a_key_must_fit_the_kind_of_its_file_or_one_of_the_new_kinds() {
     let with_fanout = &*CLUSTER.replace("quorum", "fanout");

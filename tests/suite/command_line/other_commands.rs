@@ -16,52 +16,6 @@ fn hbsim_in(folder: &Path, arguments: &[&str]) -> ProgramOutput {
 }
 
 #[test]
-fn check_estimates_the_cost_and_writes_no_files() {
-    let folder = scratch("check");
-    let output = hbsim_in(&folder, &["check", "game"]);
-    assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""));
-    for label in [
-        "scenario ",
-        "nodes ",
-        "runs ",
-        "latency ",
-        "messages per run ",
-        "memory per run ",
-        "estimated time ",
-    ] {
-        assert!(
-            output.stdout.lines().any(|line| line.starts_with(label)),
-            "{label}\n{}",
-            output.stdout
-        );
-    }
-    assert_eq!(fs::read_dir(&folder).expect("the folder can be read").count(), 0);
-    let warning = hbsim_ok(&["check", "game", "--set", "faults=[]"]).stderr;
-    assert!(warning.contains("warning: this scenario has no faults"), "{warning}");
-    let large = [
-        "--set",
-        "cluster.nodes=500000",
-        "--replications",
-        "3",
-        "--threads",
-        "1",
-        "--memory",
-        "1TB",
-    ];
-    let report = hbsim_ok(&[&["check", "first"], &large[..]].concat()).stdout;
-    assert!(report.contains("500,000") && report.contains("3 of 30m"), "{report}");
-}
-
-#[test]
-fn check_names_the_source_of_measured_latencies() {
-    let report = hbsim_ok(&["check", "measured-network"]).stdout;
-    assert!(
-        report.contains("empirical, half of 177 round trips from ../measured/ping.log"),
-        "{report}"
-    );
-}
-
-#[test]
 fn nodes_changes_the_size_and_keeps_the_proportions_of_regions() {
     let resolved =
         |arguments: &[&str]| hbsim_ok(&[&["show", "--resolved"], arguments].concat()).stdout;
@@ -88,15 +42,6 @@ fn nodes_changes_the_size_and_keeps_the_proportions_of_regions() {
         hbsim_ok(&[&axes[..], &short].concat()).stdout
     };
     assert_eq!(sweep("--nodes", "70"), sweep("--set", "cluster.nodes=70"));
-    for (name, nodes, words) in [
-        ("hierarchical", "2", "each of the 3 regions needs at least one node"),
-        ("first", "400000000", "--> --nodes 400000000"),
-        ("first", "0", "0 is not in 1.."),
-    ] {
-        let output = hbsim(&["check", name, "--nodes", nodes]);
-        assert_eq!(output.code, Some(2), "{name} {nodes}");
-        assert!(output.stderr.contains(words), "{name} {nodes}: {}", output.stderr);
-    }
     let out = scratch("nodes").join("out");
     hbsim_ok(&[
         "run",
@@ -276,34 +221,6 @@ fn new_writes_a_valid_scenario_and_replaces_no_file() {
 }
 
 #[test]
-fn completions_and_the_manual_contain_the_commands() {
-    for (shell, start) in
-        [("bash", "complete -F"), ("zsh", "#compdef hbsim"), ("fish", "complete -c hbsim")]
-    {
-        let script = hbsim_ok(&["generate", "completions", shell]).stdout;
-        for word in [
-            start,
-            "run",
-            "compare",
-            "why",
-            "explain",
-            "check",
-            "show",
-            "list",
-            "new",
-            "replications",
-        ] {
-            assert!(script.contains(word), "{shell}: {word}");
-        }
-    }
-    let manual = hbsim_ok(&["generate", "man"]).stdout;
-    assert!(
-        manual.contains(".TH hbsim") && manual.to_lowercase().contains("exit codes"),
-        "{manual}"
-    );
-}
-
-#[test]
 fn help_and_version_go_to_standard_output() {
     for arguments in [
         &["--help"][..],
@@ -326,16 +243,6 @@ fn the_help_begins_with_examples_that_work() {
     for example in examples.lines().skip(1) {
         hbsim_ok(&example.split_whitespace().skip(1).collect::<Vec<_>>());
     }
-}
-
-#[test]
-fn the_help_of_a_command_begins_with_the_everyday_options() {
-    let sweep = hbsim_ok(&["help", "sweep"]).stdout;
-    assert!(sweep.contains("Usage: hbsim sweep") && sweep.contains("--where"), "{sweep}");
-    let help = hbsim_ok(&["run", "--help"]).stdout;
-    let parts =
-        ["Options:", "--set", "--out", "Network and pauses:", "Large simulations:", "--threads"];
-    assert!(parts.map(|part| help.find(part).expect(part)).is_sorted(), "{help}");
 }
 
 #[test]

@@ -67,25 +67,6 @@ fn warnings_go_to_standard_error_and_quiet_hides_them() {
 }
 
 #[test]
-fn notice_and_try_are_printed_only_for_the_unchanged_scenario() {
-    let run_game = |options: &[&str]| hbsim_ok(&[&["run", "game"], options].concat());
-    for unchanged in [&[][..], &["--seed", "3"], &["--set", "name=mine", "--set", "seed=3"]] {
-        let report = run_game(&[unchanged, &["--all"]].concat()).stdout;
-        assert!(
-            report.contains("\nNotice: ") && report.contains("\nTry: "),
-            "{unchanged:?}\n{report}"
-        );
-    }
-    let changed = run_game(&["--all", "--set", "detector.timeout=2s"]).stdout;
-    assert!(!changed.contains("Notice: ") && !changed.contains("Try: "), "{changed}");
-    assert!(
-        changed.contains("after 2 s of silence") && !changed.contains("six nodes"),
-        "{changed}"
-    );
-    assert!(!run_game(&[]).stdout.contains("Notice: "), "notes need --all");
-}
-
-#[test]
 fn set_and_seed_change_the_result() {
     let csv = |options: &[&str]| {
         run_first(&[options, &["--format", "csv", "--all-columns"]].concat()).stdout
@@ -121,20 +102,6 @@ fn set_and_seed_change_the_result() {
         ),
     ] {
         assert_eq!(csv(one), csv(other), "{reason}");
-    }
-}
-
-#[test]
-fn too_little_memory_is_an_error_that_names_the_sizes() {
-    for command in ["run", "check"] {
-        let output = hbsim(&[command, "first", "--memory", "3MB"]);
-        assert_eq!(output.code, Some(2));
-        for words in ["first", "3.0 MB are free", "need about ", "--threads 1"] {
-            assert!(output.stderr.contains(words), "{}", output.stderr);
-        }
-    }
-    for enough in ["500MB", "0.5GB", "500000KB", "500000000b", "1TB"] {
-        run_first(&["--memory", enough]);
     }
 }
 
@@ -212,13 +179,6 @@ fn a_scenario_is_a_file_a_built_in_name_or_standard_input() {
     ])
     .stdout;
     assert!(report.contains("\nmine,"), "the file name is the default name: {report}");
-}
-
-#[test]
-fn an_error_on_standard_input_has_a_place() {
-    let output = hbsim_with_input("cluster.nodes = 0\n", &["run", "-"]);
-    assert_eq!(output.code, Some(2));
-    assert!(output.stderr.contains("--> standard input:1:17\n"), "{}", output.stderr);
 }
 
 /// The third heartbeat races the deadline, so two losses are enough for a false positive.

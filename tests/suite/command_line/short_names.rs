@@ -105,13 +105,6 @@ fn a_short_name_that_is_ambiguous_or_does_not_fit_is_an_error_that_says_what_to_
 }
 
 #[test]
-fn the_output_says_when_a_timeout_has_changed_the_detector() {
-    let output = hbsim_ok(&["run", "first", "--nodes", "30", "--set", "timeout=9s"]);
-    assert!(output.stderr.contains("\"misses\" has no timeout, so it was changed to a fixed"));
-    assert!(output.stdout.contains("after 9 s of silence"), "{}", output.stdout);
-}
-
-#[test]
 fn every_scenario_that_is_no_preset_can_be_swept_by_interval_and_timeout() {
     let session = Session::new();
     let list =
@@ -234,12 +227,4 @@ fn a_key_of_a_table_from_set_can_be_swept() {
 fn the_name_of_a_case_stays_a_text_in_json() {
     let rows = json_of(&format!("{SMALL}[sweep.cases.1e3]\n[sweep.cases.true]"), "sweep -");
     assert_eq!([&rows[0]["case"], &rows[1]["case"]], ["1e3", "true"]);
-}
-
-#[test]
-fn a_swept_fault_keeps_its_name_after_one_that_is_switched_off() {
-    let faults = "faults = [{ kind = 'none' }, { kind = 'crash', nodes = 'n1' },";
-    let arguments = ["sweep", "-", "--sweep=faults.1.at=5s,9s"];
-    let table = hbsim_with_input(&SMALL.replace("faults = [", faults), &arguments).stdout;
-    assert!(table.contains("\ncrash.at "), "{table}");
 }

@@ -1,7 +1,7 @@
 //! A sweep runs what can be run.
 
 use crate::csv_table::CsvTable;
-use crate::program::{hbsim, hbsim_ok, hbsim_with_input, shows};
+use crate::program::{hbsim, hbsim_ok, shows};
 
 const SMALL: &str = "sweep game --replications 2 --set duration=100s --set faults=[]";
 
@@ -112,11 +112,4 @@ fn it_is_an_error_if_nothing_can_run_or_a_key_never_applies() {
         let output = hbsim(&words(&format!("{SMALL} {options}")));
         assert!(output.code == Some(2) && shows(&output.stderr, error), "{}", output.stderr);
     }
-}
-
-#[test]
-fn show_refuses_a_key_that_never_applies() {
-    let text = "cluster.nodes = 3\ntopology.kind = 'swim'\nnetwork.rto = '1s'";
-    let output = hbsim_with_input(text, &["show", "-"]);
-    assert!(output.code == Some(2) && output.stderr.contains("has no effect"), "{}", output.stderr);
 }

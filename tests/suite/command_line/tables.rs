@@ -111,19 +111,3 @@ fn colour_changes_no_character_and_is_only_for_terminals() {
     let csv = with_variables("run game --format csv -q", &[("CLICOLOR_FORCE", "1")]);
     assert!(!csv.contains('\u{1b}'), "{csv}");
 }
-
-#[test]
-fn the_headline_says_when_a_dead_monitor_is_why_crashes_are_not_detected() {
-    for (monitor_dies, timeout, headline) in [
-        ("at='10s'", "3s", "No crash is detected (0 of 1), because no observer is alive."),
-        ("at='31s'", "3s", "No crash is detected (0 of 1), because no observer is alive."),
-        ("at='10s',for='5s'", "60s", "leaves out 1 of 1 crash, because the node is back"),
-    ] {
-        let faults = format!(
-            "faults=[{{kind='crash',nodes='m0',{monitor_dies}}},\
-             {{kind='crash',nodes='n1',at='30s',for='20s'}}]"
-        );
-        let text = text(&format!("run game --set loss=0 --set timeout={timeout} --set {faults}"));
-        assert!(text.contains(headline), "{text}");
-    }
-}

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use hbsim::{Request, ScenarioInput, Session};
 
 use crate::csv_table::CsvTable;
-use crate::program::{ProgramOutput, hbsim, hbsim_ok, hbsim_with_input, run, scratch, utf8};
+use crate::program::{ProgramOutput, hbsim_ok, hbsim_with_input, run, scratch, utf8};
 
 /// Four of 40 nodes are cut off for longer than the timeout.
 const CLUSTER: &str = r#"
@@ -30,12 +30,6 @@ fn table(arguments: &[&str]) -> CsvTable {
     let output = compare(&[arguments, &["--format", "csv", "--all-columns"]].concat());
     assert_eq!(output.code, Some(0), "{arguments:?}: {}", output.stderr);
     CsvTable::parse(&output.stdout)
-}
-
-/// The text in one line.
-fn sentences(output: &ProgramOutput) -> String {
-    assert_eq!(output.code, Some(0), "{}", output.stderr);
-    output.stdout.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[test]
@@ -65,20 +59,6 @@ fn each_row_has_the_same_crashes_its_detection_time_and_a_command_that_repeats_i
         let alone = CsvTable::parse(&hbsim_with_input(CLUSTER, &words).stdout);
         assert_eq!(alone.first().text("digest"), row.text("digest"), "{command}");
     }
-}
-
-#[test]
-fn a_dry_run_estimates_each_of_the_usual_topologies() {
-    let usual = ["centralized", "pull", "gossip", "hierarchical"];
-
-    // Simulating this would take hours.
-    let large = ["--topologies", "--nodes", "5000", "--replications", "10000", "--dry-run"];
-    let estimate = sentences(&compare(&large));
-    assert!(usual.iter().all(|kind| estimate.contains(kind)), "{estimate}");
-    assert!(estimate.contains("estimated time in all"), "{estimate}");
-
-    let files = hbsim_ok(&["compare", "game", "game", "--dry-run"]).stdout;
-    assert!(files.contains("game") && files.contains("estimated time in all"), "{files}");
 }
 
 #[test]
@@ -150,13 +130,6 @@ fn the_worst_role_shows_a_single_point_of_failure() {
         assert_eq!(row.text("worst_node"), worst, "{kind}");
         assert!(undetected.contains(&share), "{kind}: {share}");
     }
-}
-
-/// A search that began at its timeout of zero never ended.
-#[test]
-fn swim_without_suspicion_can_be_compared() {
-    let command = "compare swim --nodes 10 --replications 1 --set suspicion_mult=0 --topologies";
-    assert!(sentences(&hbsim(&Vec::from_iter(command.split(' ')))).contains("▸ swim"));
 }
 
 #[test]

@@ -365,33 +365,6 @@ fn the_answer_says_what_it_rests_on() {
     }
 }
 
-/// With a monitor that is nearly overloaded, a short outage took nodes down 19 minutes later.
-#[test]
-fn with_a_capacity_the_answer_says_that_it_cannot_see_a_slow_collapse() {
-    for (capacity, is_stated) in [
-        ("cluster.capacity.per_message=80ms", true),
-        ("clients={rate='10/s',capacity='100/s'}", true),
-        ("clients={rate='10/s'}", false),
-    ] {
-        let result = result(&format!("first --nodes 4 --set faults=[] --set {capacity}"));
-        let answer = result["answer"].as_str().expect("a text");
-        assert_eq!(answer.contains("cannot see a slow collapse"), is_stated, "{answer}");
-    }
-}
-
-#[test]
-fn the_death_of_the_only_monitor_is_a_stated_limit() {
-    for (monitors, is_stated) in [(1, true), (3, false)] {
-        let text =
-            tune(&format!("first --nodes 30 --set topology.monitors={monitors} --all")).stdout;
-        assert_eq!(
-            text.replace('\n', " ").contains("If the only monitor dies"),
-            is_stated,
-            "{text}"
-        );
-    }
-}
-
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn the_recommended_scenario_can_be_run() {
@@ -424,17 +397,6 @@ fn simulated_results_do_not_depend_on_the_threads() {
 }
 
 #[test]
-fn the_configuration_of_a_real_system_gets_one_error_that_points_to_the_presets() {
-    let file = scratch("tune-manifest").join("frontend.yaml");
-    fs::write(&file, "apiVersion: v1\nkind: Pod\n").expect("the file can be written");
-    let errors = hbsim(&["tune", utf8(&file)]).stderr;
-    assert!(
-        errors.matches("error:").count() == 1 && errors.contains("choose a preset"),
-        "{errors}"
-    );
-}
-
-#[test]
 fn startup_probes_allow_a_start_until_the_last_one() {
     for (period, allowed) in [(5, 45.0), (20, 180.0)] {
         let result = result(&format!(
@@ -443,41 +405,6 @@ fn startup_probes_allow_a_start_until_the_last_one() {
         ));
         let survived = result["current"]["survives_start_s"].as_f64().expect("a length");
         assert!((0.9 * allowed..=allowed).contains(&survived), "{period}: {survived}");
-    }
-}
-
-#[test]
-fn invalid_searches_are_rejected() {
-    for (arguments, message) in [
-        ("first --over topology.interval=1s,2s", "--over have no effect without a goal"),
-        ("first --keep interval", "--keep and --over have no effect without a goal"),
-        ("haproxy --detect 9s --keep falls", "name one of inter, fall, rise"),
-        ("first --survive 0s", "the length must be greater than 0s"),
-        ("first --survive freeze=9s", "it can be stall, pause, outage"),
-        ("haproxy --detect 9s --keep fall --over fall=2,3", "--keep says that it must not change"),
-        (
-            "docker-healthcheck --nodes 1 --set interval=3s --set timeout=600s --set retries=200",
-            "the time until a verdict is 33.5 h, so each must simulate 40,200 heartbeats",
-        ),
-        ("kafka-consumer --survive outage=1d", "too long: the fault to survive is 24 h"),
-        ("first --messages 100", "write it like \"< 100/s\""),
-        ("first --detect 9s --over topology.interval", "`=` is missing"),
-        (
-            "first --detect 9s --over topology.interval=1s..soon",
-            "`soon` is not a value of topology.interval",
-        ),
-        ("first --detect 9s --over detector.mises=2,3", "did you mean `misses`?"),
-        (
-            "first --detect 9s --over detector.misses=2,3 --over detector.margin=1s",
-            "detector.misses is varied already",
-        ),
-    ] {
-        let output = tune(arguments);
-        assert!(
-            output.code == Some(2) && output.stderr.contains(message),
-            "{arguments}\n{}",
-            output.stderr
-        );
     }
 }
 
@@ -553,24 +480,4 @@ fn a_goal_that_can_be_met_is_met_in_spite_of_heavy_jitter() {
         utf8(&file)
     ));
     assert_eq!(result["recommendation"]["detection"]["met"], true, "{result}");
-}
-
-#[test]
-fn an_answer_shows_no_more_than_its_preset_knows() {
-    for (options, shown, not_shown) in [
-        ("infinispan", "killed not simulated", "of the model"),
-        ("jgroups", "cut off (outage) not simulated", "an outage of"),
-        ("jgroups --survive 8s", "jgroups does not simulate an outage", "met"),
-        ("jgroups --survive outage=8s", "jgroups does not simulate an outage", "met"),
-        ("docker-healthcheck", "In the model, a node survives", "A node survives"),
-        ("docker-healthcheck --all", "These are the limits of the model.", "A node survives"),
-        ("docker-healthcheck --survive 10s", "the model survives a silence of", "survives any"),
-    ] {
-        let line = format!("tune {options} --nodes 2");
-        let output = crate::program::hbsim(&Vec::from_iter(line.split(' ')));
-
-        let text =
-            Vec::from_iter([output.stdout, output.stderr].concat().split_whitespace()).join(" ");
-        assert!(text.contains(shown) && !text.contains(not_shown), "{options}: {text}");
-    }
 }

@@ -17,7 +17,16 @@ fn explanations_are_as_stored_in_tests_why() {
         ("latency", &["heavy-tail", "--wrong-opinion", "2"][..]),
         ("loss", &["lossy-network"]),
         ("start-up", &["restarting-nodes"]),
-        ("overload", &["tests/data/why/overload.toml", "--wrong-opinion", "3"]),
+        (
+            "overload",
+            &[
+                "tests/data/why/overload.toml",
+                "--set=duration=150s",
+                "--set=faults.0.at=140s",
+                "--wrong-opinion",
+                "3",
+            ],
+        ),
         ("relay", &["swim", "--set", "network.loss=0.3"]),
         ("pause", &["tests/data/why/pause.toml"]),
         ("observer-pause", &["tests/data/why/observer-pause.toml"]),
@@ -145,46 +154,6 @@ fn the_number_of_a_wrong_opinion_is_its_row_in_the_table() {
         assert!(
             title.starts_with(&format!("{observer} ")) && title.contains(&format!(" {subject} ")),
             "{title}"
-        );
-    }
-}
-
-#[test]
-fn a_real_system_gets_advice_in_its_own_names() {
-    for (arguments, advice, line) in [
-        (
-            "kafka-consumer --set faults.1.scope=process",
-            "Try: --set session.timeout.ms=65000",
-            "\nsession.timeout.ms=65000",
-        ),
-        (
-            "haproxy --set option=httpchk --set \
-             faults.0={kind='pause',nodes='n0',at='1m',for='20s'}",
-            "Try: --set fall=",
-            "default-server fall",
-        ),
-        (
-            "worker-ttl --set \
-             faults.0={kind='pause',scope='application',nodes='n0',at='2m',for='1m'}",
-            "because the application of n0",
-            "\nttl=",
-        ),
-        (
-            "rabbitmq --set faults.0={kind='pause',nodes='n0',at='5m',for='119s'}",
-            "n0 closed its",
-            "\nheartbeat=",
-        ),
-        (
-            "websocket --set faults.0={kind='pause',nodes='n0',at='2m',for='1m'}",
-            "a probe was unanswered for",
-            "\nping_timeout=",
-        ),
-    ] {
-        let text =
-            hbsim_ok(&format!("why {arguments} --nodes 6").split(' ').collect::<Vec<_>>()).stdout;
-        assert!(
-            text.contains(advice) && text.contains(line) && !text.contains("detector."),
-            "{text}"
         );
     }
 }

@@ -136,6 +136,7 @@ pub(super) fn run_in_shell(command: &str, folder: &Path) -> ProgramOutput {
     shell
         .args(["-c", &format!("exec 2>&1\n{command}")])
         .env("PATH", path)
+        .env("PROJECT", project())
         .env_remove("COLUMNS")
         .env_remove("HBSIM_PROGRESS_LINES")
         .env_remove("CLICOLOR_FORCE");

@@ -2,7 +2,7 @@
 //!
 //! Their sessions omit nothing, so `…` only stands for itself. The last line of an output is
 //! `[exit code N]`, unless the code is 0. All commands of a page run in one folder. A TOML block
-//! whose first line is `# NAME.toml` is a file in that folder.
+//! whose first line is `# NAME.toml` is a file in that folder. `$PROJECT` is the project folder.
 //!
 //! `SNAPSHOTS=overwrite cargo test transcripts` stores the current answers. Read the diff.
 
@@ -34,10 +34,15 @@ macro_rules! pages {
 pages! {
     check,
     compare,
+    conditions,
+    errors,
     explain,
     findings,
     goals,
     help,
+    options,
+    presets,
+    protocols,
     run,
     run_details,
     sweep_tables,

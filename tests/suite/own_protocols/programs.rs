@@ -49,39 +49,6 @@ fn without_leftovers(line: &str, mistake: &str, meanwhile: fn(&Child)) -> Progra
 }
 
 #[test]
-fn all_commands_take_a_program() {
-    let folder = folder("commands");
-    for (line, text) in [
-        ("run pair.toml --out results", "2 nodes run the protocol pair."),
-        ("report results --out -", "2 nodes run the protocol pair."),
-        ("run pair.toml --report page.html", "A crash is detected"),
-        (
-            "run first --nodes 2 --set faults=[] --set topology=pair --set duration=2m \
-             --replications 1",
-            "run the protocol pair",
-        ),
-        ("sweep pair.toml --sweep topology=pair,swim", "swim"),
-        ("compare pair.toml --topologies pair,pull", "pull"),
-        ("why pair.toml", "n1 declares n0 dead"),
-        ("check pair.toml", "the same events twice"),
-        ("show pair.toml --resolved", "bytes = 5"),
-    ] {
-        let output = hbsim_in(&folder, line, "");
-        assert!(output.stdout.contains(text), "{line}: {}{}", output.stdout, output.stderr);
-    }
-
-    let page = fs::read_to_string(folder.join("page.html")).expect("it was written");
-    assert!(page.contains("--protocol"), "the command of the report must repeat it");
-}
-
-#[test]
-fn a_program_that_no_scenario_names_gets_a_warning() {
-    let output = hbsim_in(&folder("unused"), "run ties --replications 1", "");
-
-    assert!(output.stderr.contains("pair was not simulated; add --set topology=pair"));
-}
-
-#[test]
 fn its_settings_can_be_swept_with_any_number_of_threads() {
     let folder = folder("sweep");
     let line = "sweep pair.toml --format csv --set faults=[]";
@@ -95,26 +62,6 @@ fn its_settings_can_be_swept_with_any_number_of_threads() {
     let rates = table.column("bytes_per_s").into_iter().map(|rate| rate.parse::<f64>());
     for (rate, expected) in rates.zip([4.0 * 30.0, 4.0 * 50.0, 30.0, 50.0]) {
         assert!((rate.expect("a number") / expected - 1.0).abs() < 0.05, "{one}");
-    }
-}
-
-#[test]
-fn what_cannot_work_is_refused_before_any_run() {
-    let folder = folder("refused");
-    for (options, mistake, text) in [
-        (" --set topology.byts=9", "", "did you mean `bytes`?"),
-        (" --set bytes=many", "", "such as its default: bytes = 5"),
-        (" --set interval=1", "", "1 is not a duration"),
-        (" --set bytes=0", "", "bytes must be above 0"),
-        ("", "no-greeting", "it wrote `Hello!`, which is not valid here"),
-        ("", "taken-name", "there is already a topology swim"),
-        ("", "reserved-key", "hbsim uses the name kind itself"),
-        (" --protocol no-such-program", "", "not found"),
-    ] {
-        let output = hbsim_in(&folder, &format!("run pair.toml{options}"), mistake);
-
-        assert_eq!(output.code, Some(2), "{options} {mistake}");
-        assert!(output.stderr.contains(text), "{options} {mistake}: {}", output.stderr);
     }
 }
 
@@ -206,33 +153,6 @@ fn why_notices_packets_that_differ_although_the_results_are_the_same() {
 }
 
 #[test]
-fn why_says_which_packets_still_wait_for_their_receiver() {
-    let pause = "faults=[{kind='pause',nodes='n0',at='20s',for='10s'}]";
-    let output = hbsim_in(&folder("waits"), &format!("why pair.toml --set {pause}"), "").stdout;
-
-    assert!(output.contains("waits until n0 reads it"), "{output}");
-}
-
-#[test]
-fn why_writes_a_page_with_its_diagram() {
-    let folder = folder("why-page");
-    hbsim_in(&folder, "why pair.toml --report why.html", "");
-
-    let page = fs::read_to_string(folder.join("why.html")).expect("it was written");
-    assert!(page.contains("</html>") && page.contains("timeout of 3.5 s"));
-}
-
-#[test]
-fn a_trace_has_the_packets_and_the_printed_lines_up_to_a_failure() {
-    let output = hbsim_in(&folder("trace"), "run pair.toml --trace -", "exits");
-
-    assert_eq!(output.code, Some(2));
-    assert!(output.stdout.contains(r#""step":"sent","packet":"alive"}"#), "{}", output.stdout);
-    let printed = r#"{"t_s":1.0,"node":"n1","event":"printed","text":"about to go wrong"}"#;
-    assert_eq!(output.stdout.lines().last(), Some(printed));
-}
-
-#[test]
 fn a_line_is_printed_once_although_its_run_is_repeated() {
     let folder = folder("prints");
 
@@ -277,16 +197,4 @@ fn no_result_names_a_cause() {
     let opinions = CsvTable::parse(&read("wrong_opinions.csv"));
     let causes = opinions.column("cause");
     assert!(!causes.is_empty() && causes.concat().is_empty(), "{causes:?}");
-}
-
-#[test]
-fn stored_results_start_no_program() {
-    let folder = folder("stored");
-    assert_eq!(hbsim_in(&folder, "run pair.toml --out results", "").code, Some(0));
-    fs::write(folder.join("pair.sh"), "touch started").expect("it can be written");
-
-    let output = crate::program::run(command(&["report", "results"]).current_dir(&folder));
-
-    assert!(output.stderr.contains("use the program or the --protocol that made it"));
-    assert!(!folder.join("started").exists());
 }
