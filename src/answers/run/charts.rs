@@ -11,6 +11,7 @@ use super::RunReport;
 use super::distribution::{confidence_band, cumulative_steps, histogram};
 use crate::answers::causes::CAUSES;
 use crate::answers::charts::{differ, number_axis, round_for_chart, share_axis, time_axis};
+use crate::answers::findings::failure_noun;
 use crate::answers::setup::faults_noun;
 
 /// A fault that repeats more often would shade the whole time axis.
@@ -21,6 +22,10 @@ fn detection_times(report: &RunReport<'_>, observers: DetectedBy) -> Vec<f64> {
     let mut times = observers.samples(report.records).concat();
     times.sort_unstable_by(f64::total_cmp);
     times
+}
+
+fn plural(noun: &str) -> String {
+    if noun == "crash" { "crashes".to_owned() } else { format!("{noun}s") }
 }
 
 /// The histogram of the detection times, if all crashes were detected.
@@ -39,16 +44,17 @@ pub(super) fn detection_histogram(report: &RunReport<'_>) -> Option<Chart> {
         until: None,
         label: format!("{name} {}", short_duration(at)),
     };
-    let crashes = counted(times.len() as f64, "crash");
+    let noun = failure_noun(report.scenario);
+    let failures = counted(times.len() as f64, noun);
     let range = format!("{} to {}", short_duration(min), short_duration(max));
     Some(Chart::new(
         "detection",
-        format!("The {crashes} that were detected took {range}"),
+        format!("The {failures} that were detected took {range}"),
         format!("Half of them were detected within {}.", short_duration(median)),
         Drawing::StackedBars {
             x: time_axis("detection time"),
-            y: number_axis("crashes"),
-            categories: vec!["crashes".to_owned()],
+            y: number_axis(plural(noun)),
+            categories: vec![plural(noun)],
             bars: histogram(&times),
             vertical_lines: vec![mark("mean", mean), mark("longest", max)],
         },
@@ -85,13 +91,16 @@ pub(super) fn detection_curves(report: &RunReport<'_>) -> Option<Chart> {
         }
     }
 
+    let noun = failure_noun(report.scenario);
+    let failures = plural(noun);
+
     // The chart is only shown if it says more than the detection time does.
     let detected = report.total(Metric::Detected);
     let undetected = report.total(Metric::Undetected);
     let title = if detected > 0.0 && undetected > 0.0 {
         let share = percent(detected / (detected + undetected));
         format!(
-            "{share} of the crashes are detected within {}, the others never",
+            "{share} of the {failures} are detected within {}, the others never",
             short_duration(report.value(Metric::DetectedMax)?)
         )
     } else {
@@ -101,7 +110,7 @@ pub(super) fn detection_curves(report: &RunReport<'_>) -> Option<Chart> {
             return None;
         }
         format!(
-            "Mean time until a crash is known: {} to one observer, {} to all",
+            "Mean time until a {noun} is known: {} to one observer, {} to all",
             short_duration(first),
             short_duration(all)
         )
@@ -110,12 +119,16 @@ pub(super) fn detection_curves(report: &RunReport<'_>) -> Option<Chart> {
     if let [only] = &mut curves[..] {
         only.name = "detected".to_owned();
     }
-    let x = time_axis("time since the crash");
-    let y = share_axis("share of crashes detected");
+    let x = time_axis(if noun == "crash" {
+        "time since the crash"
+    } else {
+        "time since the hang began"
+    });
+    let y = share_axis(format!("share of {failures} detected"));
     Some(Chart::new(
         "observers",
         title,
-        "Each curve shows the share of the crashes that were detected within a time.",
+        format!("Each curve shows the share of the {failures} that were detected within a time."),
         Drawing::Curves { x, y, curves, vertical_lines: Vec::new() },
     ))
 }

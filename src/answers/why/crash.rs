@@ -31,16 +31,22 @@ pub(super) fn explain_crash(
 ) -> IncidentReport {
     let crash_count = incident.outcome.crashes.len();
     let hangs = context.subject_hangs(crash.at);
+    let noun = noun(crash, context);
     IncidentReport {
         answer: crash_text(crash, &context.subject_name(), hangs, incident.outcome.end),
-        title: format!("{}: crash {} of {crash_count}", incident.run_label(), incident.number),
+        title: format!("{}: {noun} {} of {crash_count}", incident.run_label(), incident.number),
         explanation: match crash.declared {
             Some(declared) if declared > crash.at => detection_paragraphs(crash, declared, context),
             _ => vec![undetected_text(crash, context)],
         },
-        time_origin: Some(("crash", crash.at)),
+        time_origin: Some((noun, crash.at)),
         ..IncidentReport::default()
     }
+}
+
+/// What sentences call this failure.
+fn noun(crash: &CrashRecord, context: &IncidentContext<'_>) -> &'static str {
+    if context.subject_hangs(crash.at) { "hang" } else { "crash" }
 }
 
 /// Says when a node failed, and whether that was detected before the `end` of the run.
@@ -73,10 +79,15 @@ fn detection_paragraphs(
     context: &IncidentContext<'_>,
 ) -> Vec<String> {
     let first_detected = crash.first_detected.unwrap_or(declared);
+    let (failed, start) = if context.subject_hangs(crash.at) {
+        ("began to hang", "the hang began")
+    } else {
+        ("crashed", "the crash")
+    };
     let mut paragraphs = Vec::new();
     if first_detected <= crash.at {
         paragraphs.push(format!(
-            "When {} crashed, some observers already considered it dead, wrongly, but the cluster \
+            "When {} {failed}, some observers already considered it dead, wrongly, but the cluster \
              did not.",
             context.subject_name()
         ));
@@ -90,7 +101,7 @@ fn detection_paragraphs(
         let verb = if texts.is_empty() { "passed " } else { "" };
         texts.push(format!("{} {verb}{}", format_duration(step.duration), step.name));
     }
-    paragraphs.push(format!("After the crash, {}.", texts.join(", then ")));
+    paragraphs.push(format!("After {start}, {}.", texts.join(", then ")));
 
     if let Some(longest) = detection.steps.into_iter().max_by_key(|step| step.duration) {
         paragraphs.push(longest.advice);
@@ -291,7 +302,10 @@ impl Detection<'_> {
             self.add_with_pauses(
                 closed,
                 "until the observer learned that the connection was closed",
-                "A closed connection revealed the crash, so the timeout played no part.",
+                &format!(
+                    "A closed connection revealed the {}, so the timeout played no part.",
+                    noun(self.crash, self.context)
+                ),
             );
         }
 
@@ -352,7 +366,8 @@ fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String
         CrashOutcome::Detected | CrashOutcome::AlreadyDead => {
             return format!(
                 "The cluster had not trusted {subject} again since an earlier verdict, so \
-                 there was nothing to detect. Such a crash has no detection time."
+                 there was nothing to detect. Such a {} has no detection time.",
+                noun(crash, context)
             );
         }
         CrashOutcome::Unobserved => {
