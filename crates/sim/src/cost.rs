@@ -164,10 +164,14 @@ impl RunCost {
     /// `memory` bytes.
     pub fn too_much_memory(&self, kept: u32, threads: usize, memory: f64) -> Option<String> {
         let needed = self.memory_bytes * threads as f64 + self.kept_bytes * f64::from(kept);
+        let (runs_need, fewer_threads) = match threads {
+            1 => ("the runs need".to_owned(), ""),
+            _ => (format!("{threads} parallel runs need"), ", use --threads 1"),
+        };
         (needed > memory).then(|| {
             format!(
-                "{threads} parallel run(s) need about {} of memory, but only {} are free; use \
-                 fewer nodes, fewer runs or --threads 1, or raise the limit with --memory",
+                "{runs_need} about {} of memory, but only {} are free; use fewer nodes or fewer \
+                 runs{fewer_threads}, or raise the limit with --memory",
                 format_bytes(needed),
                 format_bytes(memory)
             )

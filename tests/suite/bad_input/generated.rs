@@ -200,11 +200,7 @@ fn a_simulation_that_is_too_large_is_rejected_before_it_takes_memory() {
     let small = "topology.kind = \"centralized\"\ndetector.kind = \"misses\"\n";
     let crash = "[[faults]]\nkind = \"crash\"\nat = \"1m\"\nnodes = \"all\"\n";
     for (name, text, words) in [
-        (
-            "nodes",
-            format!("cluster.nodes = 100_000_000\n{small}{crash}"),
-            "parallel run(s) need about",
-        ),
+        ("nodes", format!("cluster.nodes = 100_000_000\n{small}{crash}"), "runs need about"),
         (
             "events",
             format!("cluster.nodes = 20\ntopology.interval = \"1ns\"\n{small}{crash}"),
