@@ -484,16 +484,20 @@ impl Investigation<'_> {
                 .to_owned();
         }
 
-        // A message may still have been on its way when the subject was suspected.
-        for (at, MessageInfo { from, kind, sent, .. }, step) in context.message_steps() {
+        // A message may still have been on its way when the subject was suspected. Where the
+        // subject only replies, that can also be the request.
+        let needs_requests = context.scenario.topology_properties().heartbeats.are_replies;
+        for (at, MessageInfo { from, to, kind, sent, .. }, step) in context.message_steps() {
+            let is_request = needs_requests && context.is_observer(from) && to == context.subject;
             if step == MessageStep::Received
-                && from == context.subject
+                && (from == context.subject || is_request)
                 && self.last_heartbeat_sent < sent
                 && sent < self.suspected_at
                 && self.suspected_at <= at
             {
+                let sender = context.name(from);
                 return format!(
-                    "No message was lost, but a {} that {subject} sent at {} took {}.",
+                    "No message was lost, but a {} that {sender} sent at {} took {}.",
                     kind_text(kind),
                     format_time(sent),
                     format_duration(at - sent)

@@ -70,6 +70,17 @@ fn a_page_that_was_built_once_is_found_from_any_folder() {
 }
 
 #[test]
+#[cfg(unix)]
+fn a_link_in_the_cache_is_not_followed() {
+    let folder = scratch("play-link");
+    fs::create_dir(folder.join("hbsim")).expect("the folder can be created");
+    std::os::unix::fs::symlink("../page.html", folder.join("hbsim/playground.html"))
+        .expect("a link");
+    assert_eq!(play(&folder, PAGE, "first").code, Some(3));
+    assert_eq!(fs::read_to_string(folder.join("page.html")).expect("it is still there"), PAGE);
+}
+
+#[test]
 fn errors_say_what_to_do() {
     let folder = scratch("play-errors");
     fs::write(folder.join("mine.html"), "my own").expect("the folder can be written");

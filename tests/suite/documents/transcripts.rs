@@ -40,6 +40,7 @@ pages! {
     findings,
     goals,
     help,
+    mechanisms,
     options,
     presets,
     protocols,
@@ -92,7 +93,7 @@ fn run_session(page: &Page, session: &CodeBlock, folder: &Path) -> Vec<String> {
     let mut current = Vec::new();
     for command in &session.commands {
         let place = format!("{}:{}: {}", page.name, command.line, command.text);
-        let output = run_in_shell(&command.text, folder);
+        let output = run_in_shell(&with_exit_code_of_hbsim(&command.text), folder);
         assert!(!output.stdout.contains("NaN"), "{place}\n{}", output.stdout);
         let mut answer: Vec<String> =
             output.stdout.trim_end().lines().map(|line| line.trim_end().to_owned()).collect();
@@ -109,6 +110,16 @@ fn run_session(page: &Page, session: &CodeBlock, folder: &Path) -> Vec<String> {
         current.extend(command.written.iter().cloned().chain(answer));
     }
     current
+}
+
+/// A pipe has the exit code of its last command, so `hbsim … | grep …` would hide a failure.
+fn with_exit_code_of_hbsim(command: &str) -> String {
+    format!(
+        r#"file=$PWD.exit-code; echo 0 >"$file"
+hbsim() {{ command hbsim "$@"; code=$?; echo $code >"$file"; return $code; }}
+{command}
+code=$?; [ $code != 0 ] || read code <"$file"; exit $code"#
+    )
 }
 
 fn difference(stored: &[String], current: &[String]) -> String {
