@@ -9,12 +9,12 @@ use hbsim_test_support::slice::{choose, slice};
 
 use crate::program::{ProgramOutput, command, run, scratch};
 
-/// The files that the options name. The scenario is in `home/work`, so the first is private.
+/// The files that the options name. The scenario is in `home/lab`, so the first is private.
 const FILES: [(&str, &str); 4] = [
     ("home/times.csv", "fast,slow\n1ms,300ms\n2ms,900ms\n"),
-    ("home/work/times.csv", "fast,slow\n5ms,700ms\n"),
-    ("home/work/office.toml", "name = 'office'\nloss = 0.2\nlatency = '40ms'"),
-    ("home/work/ping.log", "64 bytes from a: seq=1 time=12 ms\n64 bytes from a: seq=2 time=9 ms"),
+    ("home/lab/times.csv", "fast,slow\n5ms,700ms\n"),
+    ("home/lab/office.toml", "name = 'office'\nloss = 0.2\nlatency = '40ms'"),
+    ("home/lab/ping.log", "64 bytes from a: seq=1 time=12 ms\n64 bytes from a: seq=2 time=9 ms"),
 ];
 
 const OPTIONS: [&str; 12] = [
@@ -59,18 +59,18 @@ fn hbsim_in(folder: &Path, line: &str) -> ProgramOutput {
 /// `None` if the options do not fit the scenario.
 fn answers(test: &str, scenario: &str, line: &str, again: &str) -> Option<[String; 2]> {
     let folder = scratch(&format!("stored-results/{test}"));
-    let work = folder.join("home/work");
-    fs::create_dir_all(&work).expect("it can be created");
-    for (name, text) in FILES.into_iter().chain([("home/work/s.toml", scenario)]) {
+    let lab = folder.join("home/lab");
+    fs::create_dir_all(&lab).expect("it can be created");
+    for (name, text) in FILES.into_iter().chain([("home/lab/s.toml", scenario)]) {
         fs::write(folder.join(name), text).expect("it can be written");
     }
-    let first = hbsim_in(&work, &format!("{line} --out=out"));
+    let first = hbsim_in(&lab, &format!("{line} --out=out"));
     if first.code == Some(2) && first.stdout.is_empty() {
         return None;
     }
 
     let moved = folder.join("moved");
-    fs::rename(work.join("out"), &moved).unwrap_or_else(|_| panic!("{line}: {}", first.stderr));
+    fs::rename(lab.join("out"), &moved).unwrap_or_else(|_| panic!("{line}: {}", first.stderr));
     fs::remove_dir_all(folder.join("home")).expect("it can be deleted");
     let stored = fs::read_to_string(moved.join("scenario.toml")).unwrap_or_default();
     let in_comment = stored.lines().next().unwrap_or_default().trim_start_matches("# hbsim ");
