@@ -41,4 +41,4 @@ pub mod topologies;
 pub use start::{footprint_of, simulate};
 
 /// Increases with every change that can change results.
-pub const ENGINE_REVISION: u32 = 21;
+pub const ENGINE_REVISION: u32 = 22;

@@ -57,7 +57,6 @@ mod leadership;
 pub(crate) mod load;
 pub(crate) mod message_counts;
 mod opinions;
-pub(crate) mod peak_load;
 mod recent_faults;
 mod restarts;
 pub(crate) mod run_outcome;
@@ -358,7 +357,6 @@ impl Scorer {
 
         self.outcome.crashes.sort_by_key(|crash| (crash.at, crash.node));
         self.outcome.end = end;
-        self.outcome.finish_digest();
         self.outcome
     }
 }
@@ -388,12 +386,8 @@ impl Scorer {
             return;
         }
 
-        let weight = if now >= self.count_from { self.followed.weight_of(pair.subject) } else { 0 };
-        if self.is_gossip() {
-            self.outcome.false_suspicions_without_cause += weight;
-        } else {
-            let cause = self.note_cause_of_silence(pair, evidence, now);
-            self.outcome.false_suspicions_by_cause[cause as usize] += weight;
+        if !self.is_gossip() {
+            self.note_cause_of_silence(pair, evidence, now);
         }
     }
 
@@ -612,10 +606,9 @@ impl Scorer {
         let record =
             WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late };
         // In gossip, causes are only known while records are wanted. Results must be the same with
-        // and without records, so such causes go into neither the counts nor the digest.
+        // and without records, so such causes are not counted.
         if !self.is_gossip() {
             self.outcome.wrong_opinions_by_cause[cause as usize] += weight;
-            record.add_to(&mut self.outcome.digest);
         }
         if self.wants_more_records() {
             self.outcome.wrong_opinions.push(record);
@@ -1287,7 +1280,6 @@ impl Scorer {
         }
         self.split_brain.set_pairs(split_pairs, now);
         if now >= self.count_from {
-            self.outcome.false_suspicions_without_cause += wrong;
             self.outcome.flaps += flaps;
             self.outcome.wrong_opinions_at_start += if is_since_start { wrong } else { 0 };
         }

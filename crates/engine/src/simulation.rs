@@ -312,7 +312,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         let state = &mut self.state;
         let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
         if state.is_measuring() {
-            state.count_load(to, &[state.now], 1, self.topology.extra_bytes(&message));
+            state.count_load(to, 1, self.topology.extra_bytes(&message));
             state.counters.traffic.delivered[T::message_kind(&message)] += 1;
         }
 

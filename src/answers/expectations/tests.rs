@@ -50,7 +50,6 @@ fn run_with_wrong_opinions(wrong_opinions: u64) -> RunRecord {
     run.outcome.wrong_opinions_by_cause[Cause::Loss as usize] = wrong_opinions;
     run.outcome.wrong_opinions_ended = wrong_opinions;
     run.outcome.wrong_opinion_ends = wrong_opinions;
-    run.outcome.ended_wrong_opinion_nanos = nanos(10 * wrong_opinions);
     run.outcome.wrong_opinion_nanos = nanos(10 * wrong_opinions);
     run.outcome.false_positives = wrong_opinions;
     run.outcome.false_downtime_nanos = nanos(10 * wrong_opinions);
@@ -134,8 +133,6 @@ fn expectations_use_the_less_favourable_interval_end() {
             total_nanos: nanos(waited),
             longest,
         });
-        run.traffic.busiest_node_messages = waited;
-        run.traffic.handled_messages = 1000;
     }
 
     let mut wrong = Vec::new();
@@ -250,13 +247,6 @@ fn expectations_use_the_less_favourable_interval_end() {
             unmet: "below = \"121ms\"",
             met: "below = \"200ms\"",
             words: "–169.7)",
-            records: &waiting,
-        },
-        Case {
-            metric: "load_imbalance",
-            unmet: "above = 1.3",
-            met: "above = 0.5",
-            words: "1.32 (0.7735–",
             records: &waiting,
         },
         Case {

@@ -186,8 +186,6 @@ metrics! {
         })),
     LeaveMean "leave_s_mean" =>
         with_leaves(Ratio(|run| run.leaves_and_joins().known.seconds_and_count())),
-    LeaveAllMean "leave_all_s_mean" =>
-        with_leaves(Ratio(|run| run.leaves_and_joins().known_to_all.seconds_and_count())),
     Joins "joins" => with_leaves(Total(|run| run.leaves_and_joins().joins.count)),
     JoinMean "join_s_mean" =>
         with_leaves(Ratio(|run| run.leaves_and_joins().joins.seconds_and_count())),
@@ -216,16 +214,6 @@ metrics! {
         with_clients(Sum(|run| run.failed_requests(Deployment))),
     FailedRequestsPerMonth "failed_requests_per_month" =>
         in_long_term(Share(|run| (run.clients().failed_total(), run.months()))),
-    FailedRequestsPerMonthCrash "failed_requests_per_month_crash" =>
-        in_long_term(Share(|run| (run.failed_requests(Crash), run.months()))),
-    FailedRequestsPerMonthPause "failed_requests_per_month_pause" =>
-        in_long_term(Share(|run| (run.failed_requests(Pause), run.months()))),
-    FailedRequestsPerMonthFalsePositive "failed_requests_per_month_false_positive" =>
-        in_long_term(Share(|run| (run.failed_requests(FalsePositive), run.months()))),
-    FailedRequestsPerMonthOverload "failed_requests_per_month_overload" =>
-        in_long_term(Share(|run| (run.failed_requests(Overload), run.months()))),
-    FailedRequestsPerMonthDeployment "failed_requests_per_month_deployment" =>
-        in_long_term(Share(|run| (run.failed_requests(Deployment), run.months()))),
     CollapsedRuns "collapsed_runs" =>
         with_backlog(Total(|run| run.collapse().began.is_some().into())),
     UnrecoveredRuns "unrecovered_runs" => with_backlog(Total(|run| run.collapse().is_final.into())),
@@ -250,8 +238,6 @@ metrics! {
     MessagesPerSecond "messages_per_s" => Ratio(|run| (run.sent() as f64, run.counted_s)),
     MessagesPerNodePerSecond "messages_per_node_per_s" =>
         Ratio(|run| (run.sent() as f64, run.counted_s * run.nodes)),
-    MessagesPeakPerSecond "messages_peak_per_s" =>
-        Mean(|run| Some(run.traffic.busiest_second_messages as f64)),
     BytesPerSecond "bytes_per_s" => Ratio(|run| (run.traffic.bytes as f64, run.counted_s)),
     MessagesBetweenRegionsPerSecond "messages_between_regions_per_s" =>
         with_regions(Ratio(|run| (run.traffic.between_regions as f64, run.counted_s))),
@@ -261,7 +247,6 @@ metrics! {
         Ratio(|run| (run.traffic.busiest_node_messages as f64, run.counted_s)),
     BusiestNodeBytesPerSecond "busiest_node_bytes_per_s" =>
         Ratio(|run| (run.traffic.busiest_node_bytes as f64, run.counted_s)),
-    LoadImbalance "load_imbalance" => Mean(RunRecord::load_imbalance),
     FollowedNodes "followed_nodes" =>
         Mean(|run| Some(run.outcome.sample?.followed.into()))
             .only_if(|run| run.outcome.sample.is_some()),

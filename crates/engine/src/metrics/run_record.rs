@@ -37,7 +37,7 @@ pub struct RunRecord {
     pub possible: PossibleEvents,
     /// What clients experienced, if there are any.
     pub clients: Option<Box<ClientOutcome>>,
-    /// A hash of all results of the simulation.
+    /// A hash of the results, except those of clients.
     pub digest: Digest,
 }
 
@@ -275,11 +275,5 @@ impl RunRecord {
     pub fn drop_details(&mut self) {
         self.outcome.wrong_opinions = Vec::new();
         self.traffic.by_second = Vec::new();
-    }
-
-    /// The load of the busiest node, relative to the average node.
-    pub(crate) fn load_imbalance(&self) -> Option<f64> {
-        let mean = self.traffic.handled_messages as f64 / self.nodes;
-        (mean > 0.0).then(|| self.traffic.busiest_node_messages as f64 / mean)
     }
 }

@@ -288,7 +288,7 @@ fn a_heartbeat_ends_a_suspicion_before_it_is_confirmed() {
     test.run_until(at(26));
     assert_eq!(test.opinion(), Opinion::Dead);
     let outcome = test.finish(30);
-    assert_eq!((outcome.false_suspicions_total(), outcome.wrong_opinions.len()), (2, 1));
+    assert_eq!(outcome.wrong_opinions.len(), 1);
     assert_eq!(outcome.wrong_opinions[0].start, at(25).just_after());
     assert_eq!(outcome.wrong_opinions[0].ending, WrongOpinionEnd::RunEnded);
 }

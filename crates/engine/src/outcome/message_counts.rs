@@ -5,7 +5,6 @@
 
 use hbsim_base::units::Time;
 
-use super::digest::Digest;
 use crate::network::receive_queue::WaitTimes;
 use crate::protocol::NodeId;
 
@@ -43,11 +42,6 @@ pub struct MessageCounts {
     pub busiest_node_messages: u64,
     /// The bytes of these messages.
     pub busiest_node_bytes: u64,
-    /// Messages sent and received by all nodes.
-    pub handled_messages: u64,
-    /// The most messages that one node has sent and received in one second. Members count only if
-    /// there are no other nodes, such as monitors.
-    pub busiest_second_messages: u64,
 }
 
 impl MessageCounts {
@@ -63,26 +57,6 @@ impl MessageCounts {
             blocked: zeros.clone(),
             by_second: vec![zeros; seconds],
             ..MessageCounts::default()
-        }
-    }
-
-    /// Adds the counts to a digest, except for `between_regions`, `bytes_between_regions`,
-    /// `by_second`, `busiest_node`, `busiest_node_bytes` and `too_large`.
-    pub(crate) fn add_to(&self, digest: &mut Digest) {
-        for counts in [&self.sent, &self.delivered, &self.lost, &self.dropped, &self.blocked] {
-            digest.add_all(counts);
-        }
-        digest.add_all(&[
-            self.bytes,
-            self.busiest_node_messages,
-            self.handled_messages,
-            self.busiest_second_messages,
-        ]);
-        if let Some(wait_times) = self.wait_times {
-            digest.add(wait_times.handled);
-            digest.add(wait_times.waited);
-            digest.add_wide(wait_times.total_nanos);
-            digest.add(wait_times.longest.nanos());
         }
     }
 

@@ -5,14 +5,13 @@
 //!
 //! A *wrong opinion* is that of one observer, and a *false positive* is a verdict of the cluster.
 //! If three of five voters consider a living node dead, that is three wrong opinions and one false
-//! positive. The `digest` is a hash of the results, by which two runs can be compared.
+//! positive.
 
 use std::collections::BTreeMap;
 
 use hbsim_base::units::{Span, Time};
 use serde::{Deserialize, Serialize};
 
-use super::digest::Digest;
 use crate::protocol::{NodeId, Pair};
 
 /// The maximum number of wrong opinions that a run records in detail. All others are only counted.
@@ -46,14 +45,8 @@ pub struct Outcome {
     pub wrong_opinions_at_start: u64,
     /// Living nodes that were marked down from the first half of the measured time until its end.
     pub stuck_down: u64,
-    /// The number of wrong suspicions by cause, in the order of [`Cause::ALL`].
-    pub false_suspicions_by_cause: [u64; Cause::ALL.len()],
-    /// The number of wrong suspicions in gossip, which have no known cause.
-    pub false_suspicions_without_cause: u64,
     /// Wrong opinions that began after the warm-up and whose duration is known.
     pub wrong_opinions_ended: u64,
-    /// The sum of these durations.
-    pub ended_wrong_opinion_nanos: u128,
     /// The time during which observers had wrong opinions, summed over all pairs. Includes opinions
     /// from the warm-up.
     pub wrong_opinion_nanos: u128,
@@ -94,20 +87,12 @@ pub struct Outcome {
     pub first_disturbed: Vec<NodeId>,
     /// How many partitions began after the warm-up.
     pub partitions: u64,
-    /// A hash of the main results, including wrong opinions that are not recorded in detail. It
-    /// leaves some out, such as the causes and durations of false positives: see `finish_digest`.
-    pub digest: Digest,
 }
 
 impl Outcome {
     /// The number of all wrong opinions.
     pub fn wrong_opinions_total(&self) -> u64 {
         self.wrong_opinions_by_cause.iter().sum::<u64>() + self.wrong_opinions_without_cause
-    }
-
-    /// The number of all wrong suspicions.
-    pub fn false_suspicions_total(&self) -> u64 {
-        self.false_suspicions_by_cause.iter().sum::<u64>() + self.false_suspicions_without_cause
     }
 
     /// Adds `count` wrong opinions that began after the warm-up. `nanos` is their total duration.
@@ -117,58 +102,7 @@ impl Outcome {
         if ending.is_known() {
             self.wrong_opinion_ends += count;
             self.wrong_opinions_ended += count;
-            self.ended_wrong_opinion_nanos += nanos;
         }
-    }
-
-    /// Completes the digest at the end of the run.
-    pub(crate) fn finish_digest(&mut self) {
-        let mut digest = self.digest;
-        for crash in &self.crashes {
-            crash.add_to(&mut digest);
-        }
-
-        digest.add_all(&self.wrong_opinions_by_cause);
-        digest.add_all(&self.false_suspicions_by_cause);
-        for count in [self.wrong_opinions_without_cause, self.false_suspicions_without_cause] {
-            if count > 0 {
-                digest.add(count);
-            }
-        }
-        digest.add_all(&[self.false_positives, self.wrong_opinions_ended, self.flaps]);
-
-        for nanos in [
-            self.ended_wrong_opinion_nanos,
-            self.wrong_opinion_nanos,
-            self.pair_nanos,
-            self.node_nanos,
-            self.undetected_downtime_nanos,
-            self.false_downtime_nanos,
-        ] {
-            digest.add_wide(nanos);
-        }
-        for nanos in [self.unmonitored_nanos, self.split_brain_nanos].into_iter().flatten() {
-            digest.add_wide(nanos);
-        }
-
-        if let Some(leadership) = self.leadership {
-            digest.add_wide(leadership.leaderless_nanos);
-            digest.add_wide(leadership.two_leaders_nanos);
-            digest.add(leadership.elections);
-            digest.add(leadership.unnecessary_elections);
-        }
-        if let Some(Restarts { count, unnecessary, repeated, downtime_nanos }) = self.restarts {
-            digest.add_all(&[count, unnecessary, repeated]);
-            digest.add_wide(downtime_nanos);
-        }
-        if let Some(LeavesAndJoins { leaves, known, known_to_all, joins }) = self.leaves_and_joins {
-            digest.add(leaves);
-            for Durations { count, nanos } in [known, known_to_all, joins] {
-                digest.add(count);
-                digest.add_wide(nanos);
-            }
-        }
-        self.digest = digest;
     }
 }
 
@@ -323,23 +257,6 @@ pub struct WrongOpinion {
     pub late: Option<Span>,
 }
 
-impl WrongOpinion {
-    /// Adds the wrong opinion to a digest.
-    pub(crate) fn add_to(&self, digest: &mut Digest) {
-        digest.add(u64::from(self.pair.observer.0) << 32 | u64::from(self.pair.subject.0));
-        digest.add_time(Some(self.start));
-        digest.add_time(Some(self.end));
-        digest.add((self.cause as u64) << 8 | self.ending as u64);
-        digest.add_time(self.last_heartbeat);
-        let MissingCounts { lost, blocked, queued, receiver_paused, not_sent, observer_paused } =
-            self.missing;
-        digest.add(u64::from(lost) << 32 | u64::from(blocked));
-        digest.add(u64::from(queued) << 32 | u64::from(receiver_paused));
-        digest.add(u64::from(not_sent) << 1 | u64::from(observer_paused));
-        digest.add_time(self.late.map(|late| Time::ZERO + late));
-    }
-}
-
 /// A crash and its detection. Opinions that a late heartbeat withdrew do not count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CrashRecord {
@@ -416,21 +333,6 @@ impl CrashRecord {
     /// The time from the crash until `detected`, which is a field such as `first_detected`.
     pub fn detection(&self, detected: Option<Time>) -> Option<Span> {
         detected.map(|time| time - self.at)
-    }
-
-    /// Adds the crash to a digest.
-    pub(crate) fn add_to(&self, digest: &mut Digest) {
-        digest.add(u64::from(self.node.0) << 1 | u64::from(self.already_declared));
-        for time in [
-            Some(self.at),
-            self.restarted,
-            self.first_detected,
-            self.majority_detected,
-            self.all_detected,
-            self.declared,
-        ] {
-            digest.add_time(time);
-        }
     }
 }
 

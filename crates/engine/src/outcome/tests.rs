@@ -164,9 +164,8 @@ fn the_first_cause_in_the_list_counts() {
         let outcome = finish(scorer, 9);
         assert_eq!(outcome.wrong_opinions[0].cause, cause, "{second:?} {missing:?}");
         assert_eq!(outcome.wrong_opinions[0].missing, missing);
-        for by_cause in [outcome.wrong_opinions_by_cause, outcome.false_suspicions_by_cause] {
-            assert_eq!((by_cause[cause as usize], by_cause.iter().sum::<u64>()), (1, 1));
-        }
+        let by_cause = outcome.wrong_opinions_by_cause;
+        assert_eq!((by_cause[cause as usize], by_cause.iter().sum::<u64>()), (1, 1));
     }
 }
 
@@ -251,10 +250,7 @@ fn overlapping_wrong_opinions_are_one_false_positive() {
     scorer.declare(pair(0, 0), at(20), &evidence(Some(1)));
     let outcome = finish(scorer, 30);
     assert_eq!((outcome.false_positives, outcome.wrong_opinions_total()), (2, 3));
-    assert_eq!(
-        (outcome.wrong_opinions_ended, outcome.ended_wrong_opinion_nanos),
-        (2, nanos(2 + 2))
-    );
+    assert_eq!(outcome.wrong_opinions_ended, 2);
     assert_eq!(
         outcome.wrong_opinion_nanos,
         nanos(2 + 2 + 10),
@@ -271,10 +267,7 @@ fn nothing_counts_before_the_end_of_the_warm_up() {
     scorer.node_restarted(NodeId(1), 0, &[], at(40));
     scorer.trust(pair(0, 0), at(103));
     let outcome = finish(scorer, 200);
-    assert_eq!(
-        (outcome.crashes.len(), outcome.wrong_opinions_total(), outcome.false_suspicions_total()),
-        (0, 0, 0)
-    );
+    assert_eq!((outcome.crashes.len(), outcome.wrong_opinions_total()), (0, 0));
     assert_eq!(
         outcome.wrong_opinion_nanos,
         nanos(3),
@@ -313,7 +306,7 @@ fn the_digest_depends_on_all_results() {
         let mut scorer = scorer(0);
         scorer.node_crashed(N0, 0, at(10));
         scorer.declare(pair(0, 0), at(declared), &evidence(None));
-        finish(scorer, 30).digest
+        Digest::of_run(&finish(scorer, 30), &MessageCounts::default())
     };
     assert_eq!(history(12), history(12));
     assert_ne!(history(12), history(13));

@@ -199,12 +199,9 @@ impl<'a> FastPath<'a> {
             uncounted < FAILURES_BEFORE_BACKOFF || uncounted.is_multiple_of(RETRY_EVERY);
         let next = if is_worth_trying { self.count_stretch(run, sender, exchange) } else { None };
 
-        // The counters of the peak load only reach a limited time ahead, their horizon. No stretch
-        // can pass it, so reaching it is a success, too.
         let now = run.state.now;
         let worthwhile_end = now + exchange.period.interval.times(WORTHWHILE_INTERVALS);
-        let horizon = run.state.counters.peak_load.horizon(now);
-        let is_long = next.is_some_and(|next| next.time >= worthwhile_end.min(horizon));
+        let is_long = next.is_some_and(|next| next.time >= worthwhile_end);
         self.uncounted_rounds[member] = if is_long { 0 } else { uncounted.wrapping_add(1) };
         next
     }
@@ -297,8 +294,7 @@ impl<'a> FastPath<'a> {
         } else {
             state.setup.count_from
         };
-        let mut until =
-            end.min(state.counters.peak_load.horizon(now)).min(self.fault_times.next(sender, now));
+        let mut until = end.min(self.fault_times.next(sender, now));
 
         // Rounds must meet the timeout of the protocol and the deadlines of all detectors.
         let no_deadline = RoundDeadline { first: Time::NEVER, after_previous: Span::LONGEST };
@@ -485,7 +481,7 @@ fn count_messages(
     let Exchange { kind, extra_bytes, .. } = *exchange;
     let reply_bytes = state.properties.heartbeats.bytes;
     let bytes = reply_bytes + extra_bytes;
-    state.count_load(sender, &rounds.sent, links.len() as u32, links.len() as u64 * extra_bytes);
+    state.count_load(sender, round_count * links.len() as u64, extra_bytes);
 
     for (link, times) in links.iter().zip(&rounds.receivers) {
         state.counters.traffic.count_sent(kind, bytes, &rounds.sent);
@@ -495,16 +491,15 @@ fn count_messages(
             continue;
         }
 
-        // The receiver gets the message and sends its reply in the same moment.
         state.counters.traffic.delivered[kind] += round_count;
-        let messages_per_round = if exchange.reply.is_some() { 2 } else { 1 };
-        state.count_load(link.receiver, &times.arrived, messages_per_round, extra_bytes);
+        state.count_load(link.receiver, round_count, extra_bytes);
 
         if let Some(reply) = exchange.reply {
             state.counters.traffic.count_sent(reply.kind, reply_bytes, &times.arrived);
             state.count_between_regions([link.receiver, sender], round_count, reply_bytes);
             state.counters.traffic.delivered[reply.kind] += round_count;
-            state.count_load(sender, &times.replied, 1, 0);
+            state.count_load(link.receiver, round_count, 0);
+            state.count_load(sender, round_count, 0);
         }
     }
     message_count

@@ -27,7 +27,7 @@ pub struct EngineOutput {
     pub history: Option<History>,
     /// The recorded events; empty if the run had no event filter.
     pub event_log: RecordedEvents,
-    /// The digest of `outcome`, with `traffic` added.
+    /// A hash of the published results.
     pub digest: Digest,
 }
 
@@ -41,7 +41,6 @@ pub(super) fn collect<T: FullTopology>(
     // The busiest node is only known at the end.
     let traffic = &mut state.counters.traffic;
     for (node_index, node_state) in (0..).map(NodeIndex).zip(&state.node_states) {
-        traffic.handled_messages += node_state.message_count;
         if node_state.message_count > traffic.busiest_node_messages {
             traffic.busiest_node = Some(state.node_order.node_at(node_index));
             traffic.busiest_node_messages = node_state.message_count;
@@ -50,7 +49,6 @@ pub(super) fn collect<T: FullTopology>(
                 + node_state.extra_bytes;
         }
     }
-    traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);
 
     // A failure that lasts beyond the run is judged by the observers that the node has now.
     let mut observers_by_node = BTreeMap::new();
@@ -74,8 +72,7 @@ pub(super) fn collect<T: FullTopology>(
         scorer.set_leadership(leadership);
         let history = scorer.history.take();
         let outcome = scorer.finish(setup.end, &failed_nodes);
-        let mut digest = outcome.digest;
-        counters.traffic.add_to(&mut digest);
+        let digest = Digest::of_run(&outcome, &counters.traffic);
         outputs.push(EngineOutput {
             outcome,
             traffic: counters.traffic.clone(),

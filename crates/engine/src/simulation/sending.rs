@@ -179,7 +179,7 @@ fn count_sent<T: FullTopology>(
     let now = state.now;
     if state.is_measuring() {
         let extra_bytes = state.topology.extra_bytes(&in_flight.message);
-        state.count_load(in_flight.from, &[now], 1, extra_bytes);
+        state.count_load(in_flight.from, 1, extra_bytes);
         state.counters.traffic.count_sent(
             T::message_kind(&in_flight.message),
             state.properties.heartbeats.bytes + extra_bytes,

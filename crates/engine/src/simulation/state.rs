@@ -25,7 +25,6 @@ use crate::network::tcp::TcpMemory;
 use crate::network::{FIRST_CHANNEL, Link, MissingReason, NetworkState, SendAttempt, Transport};
 use crate::node_order::{IndexPair, NodeIndex, NodeOrder};
 use crate::outcome::message_counts::MessageCounts;
-use crate::outcome::peak_load::PeakLoad;
 use crate::outcome::{Leaders, Scorer};
 use crate::protocol::payloads::Payloads;
 use crate::protocol::{
@@ -105,7 +104,6 @@ impl<T: FullTopology> ActiveFaults<'_, T> {
 /// What is counted for the results. None of it affects the run.
 pub(super) struct Counters {
     pub traffic: MessageCounts,
-    pub peak_load: PeakLoad,
     pub events: u64,
     /// How many messages the fast path has counted instead of sending them.
     pub counted_messages: u64,
@@ -165,11 +163,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
 
         let seconds_to_record =
             if setup.details.messages_by_second { setup.end.second() as usize + 1 } else { 0 };
-        // The fast path counts messages before they are due, at most until the end of the run.
-        let seconds_ahead = if uses_fast_path { setup.end.second() } else { 0 };
         let counters = Counters {
             traffic: MessageCounts::new(topology.message_kinds(), seconds_to_record),
-            peak_load: PeakLoad::new(cluster, seconds_ahead),
             counted_messages: 0,
             counted_link_seconds: 0.0,
             events: 0,
@@ -453,20 +448,13 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         }
     }
 
-    /// Counts that a node sends or receives `messages` messages at each of the `times`.
-    /// `extra_bytes` is how much the messages of one time together exceed the usual size.
+    /// Counts that a node sends or receives `count` messages, each of which exceeds the usual size
+    /// by `extra_bytes`.
     #[inline(always)]
-    pub(super) fn count_load(
-        &mut self,
-        node: NodeIndex,
-        times: &[Time],
-        messages: u32,
-        extra_bytes: u64,
-    ) {
+    pub(super) fn count_load(&mut self, node: NodeIndex, count: u64, extra_bytes: u64) {
         let node_state = &mut self.node_states[node];
-        node_state.message_count += times.len() as u64 * u64::from(messages);
-        node_state.extra_bytes += times.len() as u64 * extra_bytes;
-        self.counters.peak_load.count(node, times, messages);
+        node_state.message_count += count;
+        node_state.extra_bytes += count * extra_bytes;
     }
 
     /// Records what happens to a message, if this run records events.

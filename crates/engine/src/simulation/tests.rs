@@ -269,11 +269,7 @@ fn messages_are_counted_by_second_and_by_node() {
         [none, one_of_each, none, one_of_each, none, one_of_each, none]
     );
     assert_eq!(result.traffic.delivered, [2, 2]);
-    assert_eq!(
-        (result.traffic.busiest_node_messages, result.traffic.busiest_second_messages),
-        (4, 2)
-    );
-    assert_eq!(result.traffic.handled_messages, 6 + 4);
+    assert_eq!(result.traffic.busiest_node_messages, 4);
 }
 
 #[test]

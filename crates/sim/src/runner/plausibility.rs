@@ -72,12 +72,10 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
     let leadership = outcome.leadership.unwrap_or_default();
     let restarts = outcome.restarts.unwrap_or_default();
     are_plausible_counts(&outcome.wrong_opinions_by_cause)
-        && are_plausible_counts(&outcome.false_suspicions_by_cause)
         && are_plausible_counts(&outcome.false_positives_by_cause)
         && outcome.false_positives_by_duration.values().all(|count| *count < MAX_COUNT)
         && are_plausible_counts(&[
             outcome.wrong_opinions_without_cause,
-            outcome.false_suspicions_without_cause,
             outcome.false_positives,
             outcome.stuck_down,
             outcome.flaps,

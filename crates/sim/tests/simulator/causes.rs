@@ -113,21 +113,15 @@ fn check(cases: &[Case]) {
         let outcome = &first_run(&scenario).outcome;
         let mut causes = [0; Cause::ALL.len()];
         outcome.wrong_opinions.iter().for_each(|opinion| causes[opinion.cause as usize] += 1);
-        // Suspicions have no other causes than wrong opinions.
-        let suspicions = outcome.false_suspicions_by_cause;
-        let has_other_cause =
-            causes.iter().zip(suspicions).any(|(opinions, count)| *opinions == 0 && count > 0);
         // Gossip only finds these causes for the list, so its results do not count them.
         let counted = if is_gossip(&scenario) { [0; Cause::ALL.len()] } else { causes };
         let is_correct = wrong_opinions.matches(&scenario, &outcome.wrong_opinions)
-            && counted == outcome.wrong_opinions_by_cause
-            && !has_other_cause;
+            && counted == outcome.wrong_opinions_by_cause;
         if !is_correct {
             let rows =
                 outcome.wrong_opinions.iter().take(20).map(|opinion| row(&scenario, opinion));
             let rows = rows.collect::<Vec<_>>().join("\n  ");
-            failures +=
-                &format!("{name}: {causes:?}, suspicions {suspicions:?}\n  {rows}\n{text}\n\n");
+            failures += &format!("{name}: {causes:?}\n  {rows}\n{text}\n\n");
         }
     }
     assert!(failures.is_empty(), "{failures}");

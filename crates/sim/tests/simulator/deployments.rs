@@ -80,7 +80,7 @@ fn nobody_waits_for_a_node_that_has_not_joined() {
             "{topology}: n7 comes after the end"
         );
         assert_eq!(
-            (run.outcome.crashes.len(), run.outcome.false_suspicions_total()),
+            (run.outcome.crashes.len(), run.outcome.wrong_opinions_total()),
             (0, 0),
             "{topology}"
         );

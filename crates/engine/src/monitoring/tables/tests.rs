@@ -224,7 +224,6 @@ fn a_table_finds_the_same_as_watching_each_pair() {
         for seed in 0..30 {
             let [table, pairwise] = run_both(&policy, seed);
             assert_eq!(table.wrong_opinions, pairwise.wrong_opinions, "{policy:?} seed {seed}");
-            assert_eq!(table.false_suspicions_total(), pairwise.false_suspicions_total());
             assert_eq!(
                 (table.flaps, table.wrong_opinion_nanos),
                 (pairwise.flaps, pairwise.wrong_opinion_nanos)

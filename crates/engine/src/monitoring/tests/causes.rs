@@ -154,12 +154,11 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
     detector.observers.scorer.finish(at(100), &[])
 }
 
-/// The only wrong opinion of a run. It must have the same cause as the suspicion before it.
+/// The only wrong opinion of a run.
 fn wrong_opinion(protocol: ProtocolStyle, events: &[CauseTestEvent]) -> WrongOpinion {
     let outcome =
         run(protocol, VerdictPolicy::IMMEDIATE, &[events, &[DeadlineChecked(50)]].concat());
     assert_eq!(outcome.wrong_opinions.len(), 1, "{events:?}");
-    assert_eq!(outcome.false_suspicions_by_cause, outcome.wrong_opinions_by_cause, "{events:?}");
     outcome.wrong_opinions[0]
 }
 
@@ -344,7 +343,6 @@ fn decisions_of_the_protocol_have_causes_too() {
         detector.opinion_of_protocol(PAIR, Opinion::Dead, reason, at(9));
         let outcome = detector.observers.scorer.finish(at(20), &[]);
         assert_eq!(outcome.wrong_opinions[0].cause, cause);
-        assert_eq!(outcome.false_suspicions_by_cause, outcome.wrong_opinions_by_cause);
     }
 }
 
@@ -385,7 +383,6 @@ fn counts_by_cause_sum_to_the_total() {
             wrong_opinion.missing.cause().is_none_or(|cause| cause == wrong_opinion.cause)
                 && (wrong_opinion.last_heartbeat.is_some() || wrong_opinion.cause != Cause::Latency)
         }));
-        assert!(outcome.false_suspicions_total() >= outcome.wrong_opinions_total());
     }
 }
 

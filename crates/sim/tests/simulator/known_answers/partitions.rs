@@ -169,11 +169,8 @@ fn wrong_opinions_during_a_partition() {
             let counts: Vec<f64> = records.iter().map(count).collect();
             answers.mean("wrong opinions", number, variance.sqrt(), &counts);
             let sums = |run: &RunRecord| {
-                let outcome = &run.outcome;
-                (
-                    outcome.ended_wrong_opinion_nanos as f64 / 1e9,
-                    outcome.wrong_opinions_ended as f64,
-                )
+                assert_eq!(run.outcome.wrong_opinions_ended, run.outcome.wrong_opinions_total());
+                (run.wrong_s(), run.outcome.wrong_opinions_ended as f64)
             };
             answers.ratio("duration (s)", duration, &records, sums);
         }
