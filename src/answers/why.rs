@@ -34,7 +34,7 @@ use hbsim_sim::results::{Cause, CrashRecord, History, MAX_WRONG_OPINIONS, Outcom
 use hbsim_sim::scenario::Scenario;
 
 use super::setup::format_duration;
-use context::{IncidentContext, concerns_pair, is_crash};
+use context::{IncidentContext, concerns_pair};
 use diagram::Diagram;
 pub(crate) use evidence::{Case, Evidence};
 use packets::packets_in;

@@ -295,7 +295,7 @@ fn opinion_behind_false_positive(outcome: &Outcome) -> Option<(usize, &WrongOpin
 fn longest_shared_opinion(outcome: &Outcome, history: Option<&History>) -> Option<Topic> {
     let history = history?;
     let shared = outcome.wrong_opinions.iter().zip(1..).filter(|(opinion, _)| {
-        opinion.cause != Cause::ReportedByOther && history.agrees_with(opinion)
+        opinion.cause != Cause::ReportedByOther && opinion.was_acted_on(history)
     });
     let (_, number) = shared.max_by_key(|(opinion, _)| opinion.end - opinion.start)?;
     Some(Topic::WrongOpinion(number))

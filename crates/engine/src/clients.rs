@@ -29,9 +29,9 @@ use hbsim_base::config::{Keyword, TableReader, default, optional, required};
 use hbsim_base::units::{Frequency, Span, Time};
 use serde::{Deserialize, Serialize};
 
+use crate::history::History;
 use crate::latencies::LatencyDistribution;
-use crate::outcome::history::History;
-use crate::outcome::load::Backlogs;
+use crate::load::Backlogs;
 use crate::protocol::Cluster;
 pub use actions::Actions;
 pub use backlog::Collapse;

@@ -180,12 +180,12 @@ impl MessageStep {
 
 /// A fault that starts or ends.
 ///
-/// Several crash faults of a node are recorded as one that lasts from the start of the first to the
-/// end of the last. The same applies to pauses. A crash ends the pauses and the opinions of the
-/// node.
+/// Crashes, hangs, pauses and absences are recorded as they change the condition of their node. So
+/// two pauses that overlap are one. When a process ends, no event marks the end of its pauses, its
+/// hang, its start or its opinions.
 #[derive(Clone, Debug, Serialize)]
 pub struct ActiveFault {
-    /// Identifies the fault.
+    /// Tells faults apart whose effects add up, such as two partitions.
     #[serde(skip)]
     pub id: FaultId,
     /// The affected node; `None` if the effect says what is affected.
@@ -197,9 +197,6 @@ pub struct ActiveFault {
     /// Whether it is the crash by which an action restarts or fences the node.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub by_action: bool,
-    /// Whether it is the crash by which a node leaves, or the hang while its application starts.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub as_planned: bool,
 }
 
 /// A new opinion and its reason.
@@ -274,9 +271,9 @@ impl Event {
         self.nodes().find(|(role, _)| *role == "subject").map(|(_, node)| node)
     }
 
-    /// Whether a node crashes.
-    pub fn is_crash(&self) -> bool {
-        matches!(self, Event::FaultStarted(ActiveFault { effect: FaultEffect::Crash { .. }, .. }))
+    /// Whether a process ends, because it crashes or stops as planned.
+    pub fn ends_process(&self) -> bool {
+        matches!(self, Event::FaultStarted(fault) if fault.effect.ends_process())
     }
 }
 
@@ -417,7 +414,7 @@ impl EventLog {
                 return;
             }
             self.record(now, event);
-        } else if event.is_crash() {
+        } else if event.ends_process() {
             // A crash ends the opinions of its node. The filter hides this crash, so these opinions
             // need other events to end them.
             for (_, node) in event.nodes() {

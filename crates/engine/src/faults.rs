@@ -340,6 +340,18 @@ impl HasFaultContext for FaultReadContext<'_> {
 }
 
 impl FaultReadContext<'_> {
+    /// Narrows the regions among `nodes` to their members. Then reports an error unless all nodes
+    /// have an application that can hang or stall.
+    fn restrict_to_applications(&self, nodes: &mut Target, table: &TableReader<'_>) {
+        nodes.leave_out_observers_of_regions(self.cluster);
+        if nodes.includes_observer(&self.cluster) {
+            let reason = "only members have an application that can hang or stall";
+            let help = "write nodes = \"each\" for the members; to stop a monitor or a coordinator, \
+                write kind = \"pause\" without a scope";
+            table.report("nodes", reason, help);
+        }
+    }
+
     /// Narrows the regions among `nodes` to their members. Then reports an error unless the nodes
     /// can leave and join.
     fn restrict_to_members(&self, nodes: &mut Target, table: &TableReader<'_>) {

@@ -26,7 +26,9 @@ pub mod control;
 pub mod detectors;
 pub mod event_log;
 pub mod faults;
+pub mod history;
 pub mod latencies;
+pub mod load;
 pub mod metrics;
 pub mod monitoring;
 pub mod network;
@@ -37,6 +39,7 @@ mod run_facts;
 pub mod simulation;
 mod start;
 pub mod topologies;
+pub mod truth;
 
 pub use start::{footprint_of, simulate};
 

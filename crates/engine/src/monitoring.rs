@@ -72,6 +72,7 @@ use super::protocol::{
     SuspicionReason,
 };
 use super::run_facts::RunFacts;
+use super::truth::{Change, Condition};
 use channels::Channels;
 use closed_connections::ClosedConnections;
 pub(crate) use observers::Notification;
@@ -286,7 +287,7 @@ impl<D: Detector> FailureDetector<D> {
         // The lookup takes time, so it is only made for detectors that need it. For the others,
         // `Time::ZERO` says that the subject has never restarted.
         let last_started = if detector.resets_after_restart() {
-            self.observers.scorer.last_started(self.node_order.node_at(pair.subject))
+            self.observers.facts.truth().last_started(self.node_order.node_at(pair.subject))
         } else {
             Time::ZERO
         };
@@ -630,7 +631,8 @@ impl<D: Detector> FailureDetector<D> {
         let slot = self.slot(pair)?;
         // After a restart, the closed connection belongs to an earlier process of the observer.
         let observer_restarted =
-            self.observers.scorer.last_started(self.node_order.node_at(pair.observer)) > crashed;
+            self.observers.facts.truth().last_started(self.node_order.node_at(pair.observer))
+                > crashed;
         let subject = &mut self.subjects[slot];
         // Also true if watching began after the crash.
         let subject_restarted = subject.newest_sent >= crashed;
@@ -679,6 +681,17 @@ impl<D: Detector> FailureDetector<D> {
     pub(crate) fn observer_started(&mut self, observer: NodeIndex, generation: u32, now: Time) {
         self.observers.pause_guards.clear(observer);
         self.observers.check_times.observer_started(&self.node_order, observer, generation, now);
+    }
+
+    /// A node has a new condition.
+    pub(crate) fn condition_changed(&mut self, change: Change, now: Time) {
+        let node_index = self.node_order.index_of(change.node);
+        if change.begins(Condition::is_down) {
+            self.observer_crashed(node_index, now);
+        }
+        if self.node_order.is_member(node_index) {
+            self.observers.rejoins.condition_changed(node_index, change, now);
+        }
     }
 
     /// An observer has crashed. It checks nothing any more; its last opinions remain.

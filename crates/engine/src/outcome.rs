@@ -52,9 +52,7 @@ mod evidence;
 mod failures;
 mod flicker;
 mod gauge;
-pub(crate) mod history;
 mod leadership;
-pub(crate) mod load;
 pub(crate) mod message_counts;
 mod opinions;
 mod recent_faults;
@@ -76,13 +74,13 @@ use super::protocol::{
     Authority, Cluster, ElectionRole, EntrySet, FaultEffect, FollowedMembers, NodeId, NodeMap,
     NodeRole, Pair, Properties,
 };
+use crate::history::{History, Status};
+use crate::truth::{Absence, Change, Condition};
 pub use digest::Digest;
 pub(crate) use evidence::SilenceEvidence;
 use evidence::{Details, Reason};
 use failures::{Detection, FailureKind, OpenFailure};
-pub use history::{History, Status, StopReason};
 pub(crate) use leadership::Leaders;
-pub use load::{Backlogs, Load};
 pub use message_counts::MessageCounts;
 use opinions::{Belief, LastOpinion, Opinions, RowOf, column_of};
 use recent_faults::RecentFaults;
@@ -271,26 +269,17 @@ impl Scorer {
         self.uptime.is_down(node) || self.open_failures.contains(node)
     }
 
-    /// Notes in the history, if there is one, that a status of a node begins (`true`) or ends.
-    pub(crate) fn record(&mut self, node: NodeId, status: Status, begins: bool, now: Time) {
-        if begins {
-            self.begin_status(node, status, now);
-        } else {
-            self.end_status(node, status, now);
-        }
-    }
-
     #[inline]
     fn begin_status(&mut self, node: NodeId, status: Status, now: Time) {
         if let Some(history) = &mut self.history {
-            history.begin(node, status, now);
+            history.set(node, status, true, now);
         }
     }
 
     #[inline]
     fn end_status(&mut self, node: NodeId, status: Status, now: Time) {
         if let Some(history) = &mut self.history {
-            history.end(node, status, now);
+            history.set(node, status, false, now);
         }
     }
 
@@ -915,15 +904,58 @@ impl Scorer {
 /// | `replace_open_failure` | not starting                       | closes, and another opens |
 /// | `mark_up`              | not joining                        |                           |
 impl Scorer {
+    /// A node has a new condition. See `node_restarted` for `pairs` and `observers`.
+    pub(crate) fn condition_changed(
+        &mut self,
+        change: Change,
+        pairs: u64,
+        observers: &[NodeId],
+        now: Time,
+    ) {
+        let Change { node, before, after } = change;
+        if let Some(history) = &mut self.history {
+            history.condition_changed(change, now);
+        }
+        if let Some(recent_faults) = &mut self.recent_faults {
+            recent_faults.condition_changed(change, now);
+        }
+
+        match (before.absence, after.absence) {
+            (None, Some(absence)) => self.absence_started(node, absence == Absence::Left, now),
+            (Some(_), None) => self.absence_ended(node, now),
+            _ => (),
+        }
+        if change.begins(Condition::is_broken) && before.is_starting() {
+            self.replace_open_failure(node, observers, now);
+        } else if change.begins(Condition::is_broken) && before.absence.is_some() {
+            self.join_failed(node, observers, now);
+        }
+        if change.begins(Condition::is_starting) {
+            self.startup_began(node, now);
+        } else if change.ends(Condition::is_starting) {
+            self.startup_ended(node, now);
+        }
+
+        if change.begins(Condition::is_down) {
+            self.node_crashed(node, pairs, now);
+        } else if change.ends(Condition::is_down) {
+            self.node_restarted(node, pairs, observers, now);
+        }
+        if after.hangs {
+            self.node_failed(node, now);
+        } else if change.begins(Condition::is_live) {
+            self.close_failure(node, observers, now);
+        }
+        self.set_frozen(node, after.is_frozen, now);
+    }
+
     /// A node crashes. Where members relay news of each other, `pairs` is the number of pairs that
     /// it forms with nodes that are up. Elsewhere it is zero, and `uptime` counts who watches it.
     pub(crate) fn node_crashed(&mut self, node: NodeId, pairs: u64, now: Time) {
         self.leave_split_brain(node, now);
         self.uptime.set_down(node, true, pairs, now);
         self.frozen.remove(&node);
-        if let Some(recent_faults) = &mut self.recent_faults {
-            recent_faults.end_all_pauses(node, now);
-        }
+        self.end_status(node, Status::Leading, now);
 
         for subject in self.subjects_of(node) {
             let pair = Pair { observer: node, subject };
@@ -1170,14 +1202,6 @@ impl Scorer {
     pub(crate) fn startup_ended(&mut self, node: NodeId, now: Time) {
         self.starting.remove(&node);
         self.end_status(node, Status::Starting, now);
-    }
-
-    /// Whether a crash that begins now hits a node that is starting, and is neither planned nor an
-    /// action.
-    pub(crate) fn crashes_while_starting(&self, node: NodeId) -> bool {
-        self.starting.contains(&node)
-            && !self.absent.contains(&node)
-            && !self.restarts.is_killed(node)
     }
 
     /// A node that was about to return has crashed or begun to hang. That is a failure of its own,

@@ -14,11 +14,11 @@
 //! for them. Boxed events would compile faster, but cost an allocation and an indirect call for
 //! each message.
 
-mod absences;
 mod agenda;
 mod books;
 mod busy_nodes;
 mod clocks;
+mod conditions;
 mod event_queue;
 mod events;
 mod fast_path;
@@ -168,7 +168,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             self.state.advance(time);
 
             match event {
-                NextEvent::Fault(fault_event) => faults::apply_event(self, fault_event),
+                NextEvent::Faults => faults::apply_due(self),
                 NextEvent::RingTimer(node_index, timer) => {
                     self.ring_timer_expired(node_index, timer)
                 }
@@ -241,8 +241,14 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             ScheduledEvent::DeclareDeaths(detector_id, observer) => {
                 self.declare_deaths(detector_id, observer)
             }
-            ScheduledEvent::Restart(node, step) => restarts::handle_step(self, node, step),
-            ScheduledEvent::StallLimit(node_index) => pauses::stall_limit_reached(self, node_index),
+            ScheduledEvent::Restart(node, step) => {
+                restarts::handle_step(self, node, step);
+                conditions::update(self);
+            }
+            ScheduledEvent::StallLimit(node_index) => {
+                pauses::stall_limit_reached(self, node_index);
+                conditions::update(self);
+            }
             ScheduledEvent::Membership(node, step) => membership::handle_step(self, node, step),
         }
     }
@@ -551,10 +557,10 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
 ///
 /// *Planned* events are the faults and the ring of periodic timers. They bypass the queue, and are
 /// merged with its events here: see `agenda`. Prefetching only affects speed, never results.
-impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
+impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// The next event and its time, or `None` at the end of the run.
     #[inline(always)]
-    fn next_event(&mut self) -> Option<(Time, NextEvent<'a, T>)> {
+    fn next_event(&mut self) -> Option<(Time, NextEvent<T>)> {
         if self.state.agenda.has_simultaneous() {
             let now = self.state.now;
             return Some((now, NextEvent::Scheduled(self.state.agenda.next_simultaneous(now))));

@@ -43,10 +43,10 @@ use hbsim_engine::detectors::{
     DetectorConfig, DetectorKind, HeartbeatTiming, SilenceBeforeSuspicion,
 };
 use hbsim_engine::faults::{FaultConfig, NoFault};
+use hbsim_engine::load::{Backlogs, Load};
 use hbsim_engine::network::{
     HEADER_BYTES, MAX_DATAGRAM_BYTES, Transport, exceeds_datagram, packet_count,
 };
-use hbsim_engine::outcome::{Backlogs, Load};
 use hbsim_engine::protocol::{Cluster, Latency, NodeId, NodeRole, Properties};
 use hbsim_engine::simulation::RestartPolicy;
 use hbsim_engine::topologies::{NodePart, TopologyConfig, TopologyModel};

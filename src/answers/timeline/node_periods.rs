@@ -85,7 +85,7 @@ impl<'a> NodePeriods<'a> {
             let Period { from, until, .. } = *period;
             match &period.event {
                 // A planned stop is part of an absence, which has a period of its own.
-                Event::FaultStarted(fault) if fault.as_planned && period.event.is_crash() => (),
+                Event::FaultStarted(ActiveFault { effect: FaultEffect::Stopped, .. }) => (),
                 Event::FaultStarted(fault) => {
                     let by_action = fault.by_action;
                     for node in affected_nodes(fault, nodes) {
@@ -238,9 +238,11 @@ fn describe(fault: &ActiveFault) -> (NodeCondition, String) {
     use NodeCondition::{Away, Crashed, Degraded, Partitioned, Paused};
 
     let (condition, note) = match &fault.effect {
-        FaultEffect::Leave { .. } => (Away, "the node drains its requests, and stops as planned"),
+        FaultEffect::Leave { .. } | FaultEffect::Stopped => {
+            (Away, "the node drains its requests, and stops as planned")
+        }
         FaultEffect::NotJoined => (Away, "the node has not joined yet"),
-        FaultEffect::Hang if fault.as_planned => (Away, "the application is starting"),
+        FaultEffect::Starting => (Away, "the application is starting"),
         FaultEffect::Crash { .. } => (Crashed, "the process is gone"),
         FaultEffect::Hang => (Crashed, "the application hangs, but the process runs"),
         FaultEffect::Pause(pause) => match pause.scope {

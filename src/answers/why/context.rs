@@ -198,7 +198,7 @@ impl<'a> IncidentContext<'a> {
 
     /// Whether an action kills the subject at this time.
     pub(super) fn subject_is_killed(&self, time: Time) -> bool {
-        self.last_fault(self.subject, time, is_crash).is_some_and(|crash| {
+        self.last_fault(self.subject, time, FaultEffect::ends_process).is_some_and(|crash| {
             crash.from == time
                 && matches!(&crash.event, Event::FaultStarted(fault) if fault.by_action)
         })
@@ -252,7 +252,7 @@ fn observer_of(crash: &CrashRecord, scenario: &Scenario, log: &RecordedEvents) -
 
     // Nobody has received any, perhaps because a monitor or a coordinator has crashed, too.
     let crashed = log.all().filter_map(|logged| match &logged.event {
-        Event::FaultStarted(fault) if is_crash(&fault.effect) => fault.node,
+        Event::FaultStarted(fault) if fault.effect.ends_process() => fault.node,
         _ => None,
     });
     crashed.filter(|node| !scenario.cluster().is_member(*node)).last()
@@ -270,10 +270,6 @@ pub(super) fn is_between(message: &MessageInfo, subject: NodeId, observer: Optio
 /// Whether the subject learns which monitor is active. Its heartbeats may go elsewhere after that.
 fn announces_monitor(message: &MessageInfo, step: MessageStep, subject: NodeId) -> bool {
     message.kind == ROLE_MESSAGE && step == MessageStep::Received && message.to == subject
-}
-
-pub(super) fn is_crash(effect: &FaultEffect) -> bool {
-    matches!(effect, FaultEffect::Crash { .. })
 }
 
 /// Whether a fault affects the observer, the subject, or the link between them.

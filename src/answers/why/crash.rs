@@ -20,7 +20,7 @@ use hbsim_sim::model::{Authority, CheckSchedule, FaultEffect, NodeRole, Opinion}
 use hbsim_sim::results::{CrashOutcome, CrashRecord};
 use hbsim_sim::scenario::Timeout;
 
-use super::{Incident, IncidentContext, IncidentReport, format_duration, format_time, is_crash};
+use super::{Incident, IncidentContext, IncidentReport, format_duration, format_time};
 use crate::answers::findings::NO_LIVING_OBSERVER;
 
 /// Creates the report of a crash.
@@ -398,7 +398,7 @@ fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String
 /// before the subject crashed.
 fn crashed_observer_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> Option<String> {
     let observer = context.observer?;
-    let down = context.last_fault(observer, Time::NEVER, is_crash)?;
+    let down = context.last_fault(observer, Time::NEVER, FaultEffect::ends_process)?;
     if down.until <= crash.at {
         return None;
     }

@@ -293,9 +293,9 @@ pub(super) fn fault_text(
         |start, end| format!("the application of {node} {}", start_or_end(start, end));
     match &fault.effect {
         FaultEffect::Crash { .. } if fault.by_action && starts => format!("an action kills {node}"),
-        FaultEffect::Crash { .. } if fault.as_planned => of_node("stops", "starts"),
+        FaultEffect::Stopped => of_node("stops", "starts"),
         FaultEffect::Crash { .. } => of_node("crashes", "restarts"),
-        FaultEffect::Hang if fault.as_planned => of_application("is starting", "has started"),
+        FaultEffect::Starting => of_application("is starting", "has started"),
         FaultEffect::Hang => of_node("hangs", "works again"),
         FaultEffect::Leave { .. } => of_node("begins to leave", "joins"),
         FaultEffect::NotJoined => of_node("is no member yet", "joins"),

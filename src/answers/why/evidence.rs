@@ -253,7 +253,7 @@ impl<'a> Evidence<'a> {
                 // A hang also has a crash record, so only the events tell the two apart.
                 let hangs = !events.iter().any(|TimedEvent { at, event }| {
                     *at == crash.at
-                        && event.is_crash()
+                        && event.ends_process()
                         && event.nodes().any(|(_, node)| node == crash.node)
                 });
                 crash_text(crash, &name(crash.node), hangs, Time::ZERO + self.scenario.duration)

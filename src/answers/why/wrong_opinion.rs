@@ -29,8 +29,7 @@ use super::context::is_between;
 use super::event_lines::kind_text;
 use super::remedies::{self, Remedy};
 use super::{
-    Incident, IncidentContext, IncidentReport, Suggestion, TrySetting, format_duration,
-    format_time, is_crash,
+    Incident, IncidentContext, IncidentReport, Suggestion, TrySetting, format_duration, format_time,
 };
 
 /// Creates the report of a wrong opinion.
@@ -242,7 +241,7 @@ impl Investigation<'_> {
         };
         context.scenario.topology_properties().authority == Authority::FirstObserver
             || context.periods.iter().any(is_overlapping_verdict)
-            || self.incident.history.is_some_and(|history| history.agrees_with(opinion))
+            || self.incident.history.is_some_and(|history| opinion.was_acted_on(history))
     }
 
     /// Says who told the observer, and where the wrong opinion began.
@@ -450,7 +449,7 @@ impl Investigation<'_> {
         });
         let watched_since = watching.map_or(Time::ZERO, |logged| logged.at);
 
-        match context.last_fault(context.subject, self.opinion.start, is_crash) {
+        match context.last_fault(context.subject, self.opinion.start, FaultEffect::ends_process) {
             Some(crash) if watched_since <= crash.until => format!(
                 "{subject} had restarted at {}, and {observer} had not received a heartbeat since \
                  then.",
@@ -581,7 +580,9 @@ impl Investigation<'_> {
     }
 
     fn last_pause(&self, node: NodeId) -> Option<&Period> {
-        let is_pause = |effect: &FaultEffect| matches!(effect, FaultEffect::Pause(_));
+        let is_pause = |effect: &FaultEffect| {
+            matches!(effect, FaultEffect::Pause(_)) || effect.stalls_application()
+        };
         self.context.last_fault(node, self.opinion.start, is_pause)
     }
 }

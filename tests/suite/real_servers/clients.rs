@@ -3,8 +3,8 @@
 use hbsim::Time;
 use hbsim_engine::clients::ClientOutcome;
 use hbsim_engine::control::RunControl;
+use hbsim_engine::history::Status;
 use hbsim_engine::metrics::RunRecord;
-use hbsim_engine::outcome::Status;
 use hbsim_sim::single_run::run_in_detail;
 use hbsim_test_support::runs::first_runs;
 use hbsim_test_support::snapshots;

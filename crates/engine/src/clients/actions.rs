@@ -3,7 +3,6 @@
 use hbsim_base::config::{TableReader, default, optional, required};
 use hbsim_base::units::Span;
 
-use crate::protocol::FaultEffect;
 use crate::simulation::RestartPolicy;
 
 hbsim_base::table! {
@@ -124,7 +123,7 @@ impl Actions {
                 again_after: restart.again_after,
                 repeats: true,
                 start_within,
-                crash: FaultEffect::Crash { refuses_connections: true },
+                refuses_connections: true,
             });
         }
 
@@ -135,7 +134,7 @@ impl Actions {
             again_after: None,
             repeats: false,
             start_within: None,
-            crash: FaultEffect::Crash { refuses_connections: false },
+            refuses_connections: false,
         })
     }
 

@@ -29,7 +29,7 @@ use super::majority::without_majority;
 use super::outcome::Tally;
 use super::periods::overlap;
 use super::timeline::{ALWAYS, NodeTimeline};
-use crate::outcome::history::History;
+use crate::history::History;
 use client_group::{ClientGroup, Side};
 pub(super) use standbys::add_standbys;
 

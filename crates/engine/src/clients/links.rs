@@ -14,10 +14,10 @@ use hbsim_base::units::Span;
 
 use super::periods::Periods;
 use super::timeline::FOREVER;
+use crate::history::{History, Status};
 use crate::latencies::LatencyDistribution;
 use crate::network::LinkQuality;
 use crate::network::tcp::{USUAL_RTO, retransmission_timeout};
-use crate::outcome::history::{History, Status};
 use crate::protocol::{Latency, NodeId};
 
 /// Linux gives up after this many retransmissions (`tcp_retries2`).

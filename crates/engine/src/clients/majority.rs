@@ -12,7 +12,7 @@ use hbsim_base::units::Time;
 use super::outcome::FailureCause;
 use super::periods::Periods;
 use super::timeline::{ALWAYS, Disruption, Disruptions, NodeTimeline, Symptom};
-use crate::outcome::history::History;
+use crate::history::History;
 use crate::protocol::NodeId;
 
 /// The periods in which `leader` reaches no majority of `voters` that work. The voters are the

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::Collapse;
 use super::periods::{Periods, overlap};
 use super::timeline::FOREVER;
-use crate::outcome::history::StopReason;
+use crate::truth::StopReason;
 
 /// Why a request fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,8 +12,9 @@ use hbsim_base::units::{Span, Time};
 use super::FailureCause;
 use super::links::FailureShares;
 use super::periods::{Periods, without_last};
-use crate::outcome::history::{Status, StopReason};
+use crate::history::Status;
 use crate::protocol::NodeId;
+use crate::truth::StopReason;
 
 /// The end of everything that does not end in the run.
 pub(super) const FOREVER: Time = Time::AFTER_ANY_RUN;

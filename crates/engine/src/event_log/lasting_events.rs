@@ -14,12 +14,13 @@ use crate::protocol::{ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair,
 enum State {
     Paused(PauseScope),
     Hung,
+    Starting,
     ElectionRole,
     /// The opinion about this subject.
     Opinion(NodeId),
     /// The rate limit delays the verdict that this subject is dead.
     VerdictDelayed(NodeId),
-    Crashed,
+    Down,
     Absent,
     OtherFault(FaultId),
     /// The verdict for the cluster that this subject is dead.
@@ -32,7 +33,7 @@ impl State {
 
     fn ends_with_crash(self) -> bool {
         use State::*;
-        matches!(self, Paused(_) | Hung | ElectionRole | Opinion(_) | VerdictDelayed(_))
+        matches!(self, Paused(_) | Hung | Starting | ElectionRole | Opinion(_) | VerdictDelayed(_))
     }
 }
 
@@ -46,7 +47,8 @@ fn affected_state(event: &Event) -> Option<StateOfNode> {
     let affected = match event {
         Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
             let state = match &fault.effect {
-                FaultEffect::Crash { .. } => State::Crashed,
+                FaultEffect::Crash { .. } | FaultEffect::Stopped => State::Down,
+                FaultEffect::Starting => State::Starting,
                 FaultEffect::Hang => State::Hung,
                 FaultEffect::Leave { .. } | FaultEffect::NotJoined => State::Absent,
                 FaultEffect::Pause(pause) => State::Paused(pause.scope),
@@ -97,7 +99,7 @@ impl LastingEvents {
         let mut ended_states = vec![state];
         if let State::Opinion(subject) = state {
             ended_states.push(State::VerdictDelayed(subject));
-        } else if logged_event.event.is_crash() {
+        } else if logged_event.event.ends_process() {
             ended_states.extend(self.states_of(node).filter(|state| state.ends_with_crash()));
         }
 

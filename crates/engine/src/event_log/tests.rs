@@ -20,13 +20,7 @@ fn opinion(observer: NodeId, subject: NodeId, opinion: Opinion) -> Event {
 }
 
 fn fault(id: u64, node: NodeId, effect: FaultEffect) -> ActiveFault {
-    ActiveFault {
-        by_action: false,
-        as_planned: false,
-        id: FaultId::Planned(id),
-        node: Some(node),
-        effect,
-    }
+    ActiveFault { by_action: false, id: FaultId(id), node: Some(node), effect }
 }
 
 fn crash(node: NodeId) -> ActiveFault {

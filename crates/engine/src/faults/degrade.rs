@@ -66,12 +66,14 @@ impl Degrade {
 
 impl Fault for Degrade {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        let nodes_hit_separately =
-            self.nodes.as_ref().filter(|nodes| !self.timing.hits_together(nodes));
+        // A message passes a shared switch once, and not at both of its ends.
+        let are_one_group =
+            |nodes: &Target| self.timing.hits_together(nodes) || nodes.is_all_at_once();
+        let nodes_hit_separately = self.nodes.as_ref().filter(|nodes| !are_one_group(nodes));
         let links = if nodes_hit_separately.is_some() {
             DegradedLinks::AROUND_TARGET
         } else if let Some(nodes) = &self.nodes {
-            DegradedLinks::ToAndFrom(nodes.fixed_set().to_vec())
+            DegradedLinks::ToAndFrom(nodes.candidates(context.cluster))
         } else if let Some(Links { from, to }) = &self.links {
             DegradedLinks::Between(from.ranges(), to.ranges())
         } else {

@@ -3,6 +3,7 @@
 //! Unlike a pause of the application, this is a failure. An observer that declares the node dead is
 //! right.
 
+use hbsim_base::config::TableReader;
 use hbsim_base::units::{Span, Time};
 
 use super::{FaultReadContext, FaultSchedule};
@@ -13,6 +14,13 @@ hbsim_base::table! {
     pub struct Hang(context: FaultReadContext<'_>) {
         #[serde(flatten)]
         pub(super) schedule: FaultSchedule,
+    }
+    check Hang::check;
+}
+
+impl Hang {
+    fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+        context.restrict_to_applications(&mut self.schedule.nodes, table);
     }
 }
 

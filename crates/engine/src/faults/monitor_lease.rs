@@ -5,7 +5,8 @@
 //! changed, and the engine needs no new rule.
 //!
 //! For example, if a monitor is replaced after 15 s, its pause of 60 s becomes a crash of 15 s. A
-//! pause of 10 s stays as it is.
+//! pause of 10 s stays as it is. Faults that overlap or touch are one *silence*, and only the
+//! length of that counts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +15,14 @@ use hbsim_base::units::{Span, Time};
 use crate::protocol::{
     Cluster, FaultEffect, FaultEvent, FaultTarget, MonitorLease, NodeId, NodeRole, PauseScope,
 };
+
+/// A fault that silences a monitor.
+#[derive(Clone, Copy)]
+struct Silencing {
+    fault_id: u64,
+    start: Time,
+    end: Option<Time>,
+}
 
 /// Turns each fault in which a monitor loses its lease into a crash. It lasts until a successor
 /// takes over, if there is one.
@@ -25,44 +34,79 @@ pub fn apply_monitor_lease(
     let ends = FaultEvent::end_times(plan);
     let silenced_at = silenced_nodes_by_start(plan);
 
-    let mut takeovers = BTreeMap::new();
-    for (start, event) in plan.iter_mut() {
-        let FaultEvent::Begin { fault_id, target, effect } = event else { continue };
-        let Some(node) = silenced_node(*target, effect) else { continue };
+    // A monitor loses its role in two ways: it is cut off for so long that it exits, or a successor
+    // replaces it.
+    let mut outages: BTreeMap<NodeId, Vec<Silencing>> = BTreeMap::new();
+    let mut with_successor: BTreeMap<NodeId, Vec<Silencing>> = BTreeMap::new();
+    for &(start, ref event) in plan.iter() {
+        let &FaultEvent::Begin { fault_id, target, ref effect } = event else { continue };
+        let Some(node) = silenced_node(target, effect) else { continue };
         if cluster.role(node) != NodeRole::Monitor {
             continue;
         }
 
+        let fault = Silencing { fault_id, start, end: ends.get(&fault_id).copied() };
+        if matches!(effect, FaultEffect::Partition(_)) {
+            outages.entry(node).or_default().push(fault);
+        }
         // What silences all nodes at once, as a fault of their switch does, silences the
         // successors, too.
-        let has_successor = silenced_at[start].len() < cluster.nodes() as usize;
-        let outlasts = |limit: Span| ends.get(fault_id).is_none_or(|end| *end > *start + limit);
-
-        // A monitor loses its role in two ways: a successor replaces it, or it is cut off for so
-        // long that it exits. Without a successor, the crash lasts as long as the fault.
-        let exits =
-            matches!(effect, FaultEffect::Partition(_)) && lease.exits_after.is_some_and(outlasts);
-        let replaced_after = lease.replaced_after.filter(|limit| has_successor && outlasts(*limit));
-        if let Some(delay) = replaced_after {
-            takeovers.insert(*fault_id, *start + delay);
+        if silenced_at[&start].len() < cluster.nodes() as usize {
+            with_successor.entry(node).or_default().push(fault);
         }
+    }
+    let exits = faults_in_long_silences(&outages, lease.exits_after);
+    let takeovers = faults_in_long_silences(&with_successor, lease.replaced_after);
 
-        let loses_role = exits || replaced_after.is_some();
-        if loses_role && !matches!(effect, FaultEffect::Crash { .. }) {
-            *target = FaultTarget::Node(node);
+    for (time, event) in plan.iter_mut() {
+        let (FaultEvent::Begin { fault_id, .. } | FaultEvent::End { fault_id }) = *event;
+        // No fault of the old monitor lasts beyond the takeover.
+        if let Some(&takeover) = takeovers.get(&fault_id) {
+            *time = takeover.min(*time);
+        }
+        if let FaultEvent::Begin { target, effect, .. } = event
+            && (exits.contains_key(&fault_id) || takeovers.contains_key(&fault_id))
+            && !effect.ends_process()
+            && let Some(monitor) = silenced_node(*target, effect)
+        {
+            *target = FaultTarget::Node(monitor);
             *effect = FaultEffect::Crash { refuses_connections: false };
         }
     }
-
-    // A takeover replaces the planned end of its fault.
-    plan.retain(|(_, event)| match event {
-        FaultEvent::Begin { .. } => true,
-        FaultEvent::End { fault_id } => !takeovers.contains_key(fault_id),
-    });
-    for (fault_id, time) in takeovers {
-        plan.push((time, FaultEvent::End { fault_id }));
+    for (fault_id, takeover) in takeovers {
+        if !ends.contains_key(&fault_id) {
+            plan.push((takeover, FaultEvent::End { fault_id }));
+        }
     }
     plan.sort_by_key(|(time, _)| *time);
+}
+
+/// The faults that are part of a silence of more than `limit`, each with the time at which that
+/// silence reaches the limit.
+fn faults_in_long_silences(
+    by_monitor: &BTreeMap<NodeId, Vec<Silencing>>,
+    limit: Option<Span>,
+) -> BTreeMap<u64, Time> {
+    let mut found = BTreeMap::new();
+    let Some(limit) = limit else { return found };
+
+    for faults in by_monitor.values() {
+        let mut faults = faults.iter().peekable();
+        while let Some(first) = faults.peek() {
+            let limit_reached = first.start + limit;
+            let mut end = first.start;
+            let mut silence = Vec::new();
+            while let Some(fault) = faults.next_if(|fault| fault.start <= end) {
+                // A fault without an end must not hide all later faults of the successors.
+                end = end.max(fault.end.unwrap_or(limit_reached.just_after()));
+                silence.push((fault.fault_id, limit_reached));
+            }
+            if end > limit_reached {
+                found.extend(silence);
+            }
+        }
+    }
+    found
 }
 
 /// For each time at which faults begin, the nodes that these faults silence.

@@ -35,7 +35,10 @@ impl Pause {
         Pause { schedule, scope: PauseScope::Process, on_resume: None }
     }
 
-    fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
+    fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+        if self.scope == PauseScope::Application {
+            context.restrict_to_applications(&mut self.schedule.nodes, table);
+        }
         if self.scope != PauseScope::Process && table.has("on_resume") {
             let reason = "timers keep running unless the whole process is paused";
             table.report("on_resume", reason, "leave on_resume out, or write scope = \"process\"");

@@ -82,7 +82,7 @@ impl Target {
     }
 
     /// If all selectors are regions, such as `"region:eu"`, removes the monitors and other
-    /// observers of these regions, so that only their members remain. Leaves and joins need that.
+    /// observers of these regions, so that only their members remain.
     ///
     /// The ranges are merged, and do not tell which selector a node came from. A mixed list such
     /// as `["region:eu", "m0"]` therefore stays as it is, and the caller reports its monitor.

@@ -55,7 +55,7 @@ pub(crate) fn restart_timeouts(
     for observer in (0..detector.observers.cluster.nodes()).map(NodeIndex) {
         let pair = IndexPair { observer, subject };
         if opinion_if_watched(detector, pair) != Some(Opinion::Dead)
-            || detector.observers.scorer.uptime.is_down(detector.node_order.node_at(observer))
+            || detector.observers.facts.truth().of(detector.node_order.node_at(observer)).is_down()
         {
             continue;
         }

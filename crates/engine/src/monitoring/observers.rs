@@ -247,7 +247,7 @@ impl<D: Detector> Observers<D> {
         silent_from: Time,
     ) -> SilenceEvidence {
         let Pair { observer, subject } = pair.ids(&self.facts.node_order);
-        let silent_from = silent_from.max(self.scorer.last_started(subject));
+        let silent_from = silent_from.max(self.facts.truth().last_started(subject));
         let mut missing = self.missing_messages.since(pair, slot, silent_from);
 
         // Where other nodes relay heartbeats, the log has the blocked messages of both nodes to and
@@ -286,7 +286,7 @@ impl<D: Detector> Observers<D> {
     }
 
     fn opinion_change(&self, pair: Pair, opinion: Opinion) -> OpinionChange {
-        OpinionChange::new(pair, opinion, self.scorer.has_failed(pair.subject))
+        OpinionChange::new(pair, opinion, !self.facts.truth().of(pair.subject).is_live())
     }
 }
 

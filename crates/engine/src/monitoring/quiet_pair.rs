@@ -37,7 +37,7 @@ impl QuietPair {
         let FailureDetector { observers, node_order, .. } = detector;
         let slot = detector.slot(pair)?;
         let subject = &detector.subjects[slot];
-        let last_started = observers.scorer.last_started(node_order.node_at(pair.subject));
+        let last_started = observers.facts.truth().last_started(node_order.node_at(pair.subject));
 
         let is_settled = match subject.opinion_if_watched() {
             None | Some(Opinion::Dead) => !is_subject_up,

@@ -4,9 +4,9 @@
 //! reports and gossip in every topology. So it is trusted again like any dead subject, when its
 //! heartbeats arrive. A node that is deployed goes through these steps:
 //!
-//! 1. It begins to leave ([`Rejoins::await_return`]). Its old process may still send heartbeats,
+//! 1. It begins to leave. Its old process may still send heartbeats,
 //!    which must not revive it. Real observers tell processes apart by a number in the heartbeat.
-//! 2. Its new process starts ([`Rejoins::subject_started`]). Heartbeats count again if they are
+//! 2. Its new process starts. Heartbeats count again if they are
 //!    sent after the initial delay, which is `initialDelaySeconds` in Kubernetes.
 //! 3. If an action restarts dead nodes, each observer then gives the new process one timeout to
 //!    answer ([`Rejoins::begin_startup_timeouts`]). If that expires, the node is restarted again.
@@ -16,11 +16,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use hbsim_base::units::{Span, Time};
 
 use crate::node_order::{IndexPair, NodeIndex};
+use crate::truth::{Change, Condition};
 
 /// The subjects that have left, or have started again.
 pub(crate) struct Rejoins {
     /// How long observers ignore a new process.
-    initial_delay: Span,
+    pub initial_delay: Span,
     by_subject: BTreeMap<NodeIndex, Rejoin>,
 }
 
@@ -57,24 +58,19 @@ impl Rejoins {
         self.by_subject.get(&subject).is_some_and(|rejoin| time < rejoin.ignored_until)
     }
 
-    /// A subject begins to leave. Its heartbeats are ignored until its next process starts.
-    pub(crate) fn await_return(&mut self, subject: NodeIndex) {
-        self.by_subject.insert(subject, Rejoin::new(Time::NEVER));
-    }
-
-    /// A subject should be back, but is down. From now on, it is like any crashed node.
-    pub(crate) fn stop_awaiting(&mut self, subject: NodeIndex) {
-        self.by_subject.remove(&subject);
-    }
-
-    /// A new process of a subject runs. Returns when the initial delay is over.
-    pub(crate) fn subject_started(&mut self, subject: NodeIndex, now: Time) -> Time {
-        let ignored_until = now + self.initial_delay;
-        // After an ordinary crash without an initial delay, there is nothing to ignore.
-        if self.has_initial_delay() || self.by_subject.contains_key(&subject) {
-            self.by_subject.insert(subject, Rejoin::new(ignored_until));
+    /// A member has a new condition.
+    pub(super) fn condition_changed(&mut self, subject: NodeIndex, change: Change, now: Time) {
+        if change.after.absence.is_some() {
+            self.by_subject.insert(subject, Rejoin::new(Time::NEVER));
+        } else if change.ends(Condition::is_down) {
+            // After an ordinary crash without an initial delay, there is nothing to ignore.
+            if self.has_initial_delay() || self.by_subject.contains_key(&subject) {
+                self.by_subject.insert(subject, Rejoin::new(now + self.initial_delay));
+            }
+        } else if change.before.absence.is_some() {
+            // It should be back, but is down. From now on, it is like any crashed node.
+            self.by_subject.remove(&subject);
         }
-        ignored_until
     }
 
     /// These observers now wait for the new process of a subject to answer.

@@ -5,6 +5,7 @@ mod causes;
 use super::*;
 use crate::outcome::run_outcome::{Cause, Outcome, WrongOpinionEnd};
 use crate::protocol::{Cluster, EntrySet, Watches};
+use crate::truth::{Kill, StopReason};
 
 /// Each heartbeat sets the deadline itself.
 #[derive(Clone)]
@@ -72,13 +73,26 @@ fn failure_detector<D: Detector>(
     let scorer = Scorer::new(cluster, &properties, Default::default(), Time::ZERO);
     FailureDetector::new(
         policy,
-        RunFacts::new(NodeOrder::new(cluster, |_| 0)),
+        RunFacts::plain(cluster),
         &properties,
         channels,
         1,
         RandomStreams::new(1, 0),
         scorer,
     )
+}
+
+/// A node crashes, and starts again.
+fn restart(detector: &mut FailureDetector<impl Detector>, node: NodeId, down: Time, up: Time) {
+    let truth = detector.observers.facts.truth.clone();
+    let mut pass_on_change = |now| {
+        let change = truth.borrow_mut().next_change(now).expect("the node has changed");
+        detector.observers.scorer.condition_changed(change, 0, &[], now);
+    };
+    truth.borrow_mut().kill(node, Kill { refuses_connections: false, reason: StopReason::Failure });
+    pass_on_change(down);
+    truth.borrow_mut().start_again(node);
+    pass_on_change(up);
 }
 
 /// A detector and its pending checks, as the event queue would hold them.
@@ -183,8 +197,7 @@ fn a_detector_can_reset_its_history_after_a_restart() {
 
         for (sent, now) in [(1, 1), (2, 2), (3, 3), (4, 4), (5, 8), (9, 9), (10, 10)] {
             if now == 8 {
-                detector.observers.scorer.node_crashed(NodeId(0), 0, at(6));
-                detector.observers.scorer.node_restarted(NodeId(0), 0, &[], at(7));
+                restart(&mut detector, NodeId(0), at(6), at(7));
             }
             let again = if is_table {
                 let n0 = EntrySet::of(3, [0]);

@@ -173,22 +173,22 @@ mod tests {
             (quality.loss(0.0), quality.latency_factor)
         };
         degradations.start(
-            FaultId::Planned(1),
+            FaultId(1),
             &degradation(DegradedLinks::ToAndFrom(Vec::new()), 0.5, 3.0),
             Some(NodeId(4)),
         );
         degradations.start(
-            FaultId::Planned(2),
+            FaultId(2),
             &degradation(DegradedLinks::ToAndFrom(only(1)), 0.25, 1.0),
             None,
         );
         degradations.start(
-            FaultId::Planned(3),
+            FaultId(3),
             &degradation(DegradedLinks::Between(only(1), only(4)), 0.0, 2.0),
             None,
         );
         degradations.start(
-            FaultId::Planned(4),
+            FaultId(4),
             &degradation(DegradedLinks::ToAndFrom(Vec::new()), 0.5, 1.0),
             Some(NodeId(4)),
         );
@@ -204,11 +204,11 @@ mod tests {
         ] {
             assert_eq!(quality_of(&degradations, from, to), quality, "{from} to {to}");
         }
-        degradations.end(FaultId::Planned(1), Some(NodeId(4)));
-        degradations.end(FaultId::Planned(1), Some(NodeId(4)));
+        degradations.end(FaultId(1), Some(NodeId(4)));
+        degradations.end(FaultId(1), Some(NodeId(4)));
         assert_eq!(quality_of(&degradations, 1, 4), (0.625, 2.0));
         for (fault_id, affected) in [(2, None), (3, None), (4, Some(NodeId(4)))] {
-            degradations.end(FaultId::Planned(fault_id), affected);
+            degradations.end(FaultId(fault_id), affected);
         }
         assert!(degradations.is_empty());
         assert_eq!(

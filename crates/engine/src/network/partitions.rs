@@ -225,7 +225,7 @@ mod tests {
         let mut partitions = Partitions::default();
         let cluster = Cluster::monitored(4, 1);
         partitions.start(
-            FaultId::Planned(1),
+            FaultId(1),
             &Arc::new(NetworkPartition { sides, direction, channel: None }),
             cluster,
             node.map(NodeId),
@@ -266,19 +266,14 @@ mod tests {
             })
         };
         for (fault_id, node) in [(1, 0), (2, 1), (3, 0)] {
-            partitions.start(
-                FaultId::Planned(fault_id),
-                &partition(node),
-                Cluster::monitored(4, 1),
-                None,
-            );
+            partitions.start(FaultId(fault_id), &partition(node), Cluster::monitored(4, 1), None);
         }
         assert_eq!(all_blocked_pairs(&partitions).len(), 8);
-        partitions.end(FaultId::Planned(1), Time::from_nanos(1));
+        partitions.end(FaultId(1), Time::from_nanos(1));
         assert_eq!(all_blocked_pairs(&partitions).len(), 8, "another partition still isolates n0");
-        partitions.end(FaultId::Planned(3), Time::from_nanos(3));
+        partitions.end(FaultId(3), Time::from_nanos(3));
         assert_eq!(all_blocked_pairs(&partitions), [(1, 0), (1, 2), (1, 3), (1, 4)]);
-        partitions.end(FaultId::Planned(2), Time::from_nanos(2));
+        partitions.end(FaultId(2), Time::from_nanos(2));
         assert!(partitions.is_empty());
     }
 
@@ -296,13 +291,8 @@ mod tests {
             direction: BlockedDirection::Both,
             channel: None,
         });
-        partitions.start(FaultId::Planned(1), &one_side, Cluster::monitored(4, 1), None);
-        partitions.start(
-            FaultId::Planned(2),
-            &isolation,
-            Cluster::monitored(4, 1),
-            Some(NodeId(3)),
-        );
+        partitions.start(FaultId(1), &one_side, Cluster::monitored(4, 1), None);
+        partitions.start(FaultId(2), &isolation, Cluster::monitored(4, 1), Some(NodeId(3)));
         let blocked_since = |partitions: &Partitions, since| {
             let pairs = (0..5).flat_map(|one| (one + 1..5).map(move |other| (one, other)));
             let blocked_since = pairs.filter(|(one, other)| {
@@ -311,8 +301,8 @@ mod tests {
             blocked_since.collect::<Vec<(u32, u32)>>()
         };
         assert_eq!(blocked_since(&partitions, 0).len(), 8, "all but n0 and n1, n2 and the monitor");
-        partitions.end(FaultId::Planned(1), at(10));
-        partitions.end(FaultId::Planned(2), at(20));
+        partitions.end(FaultId(1), at(10));
+        partitions.end(FaultId(2), at(20));
         assert!(partitions.is_empty() && all_blocked_pairs(&partitions).is_empty());
         assert_eq!(blocked_since(&partitions, 10).len(), 8);
         assert_eq!(blocked_since(&partitions, 11), [(0, 3), (1, 3), (2, 3), (3, 4)]);

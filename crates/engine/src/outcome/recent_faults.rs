@@ -16,7 +16,8 @@ use hbsim_base::units::{Span, Time};
 
 use super::run_outcome::Cause;
 use crate::network::partitions::Partitions;
-use crate::protocol::{Cluster, NodeId, Pair, Properties};
+use crate::protocol::{Cluster, NodeId, Pair, PauseScope, Properties};
+use crate::truth::Change;
 
 /// A pause counts from this share of an interval. Shorter ones happen all the time, and delay a
 /// heartbeat less than the choice of partners does.
@@ -35,8 +36,6 @@ pub(crate) struct RecentFaults {
 
 #[derive(Clone, Default)]
 struct FaultsOfMember {
-    /// Pauses of the process, of its application and of its I/O can overlap.
-    open_pauses: u32,
     paused_since: Option<Time>,
     /// The end of the last pause that counts.
     resumed: Option<Time>,
@@ -73,25 +72,13 @@ impl RecentFaults {
         }
     }
 
-    /// A pause begins or ends.
-    pub(crate) fn set_paused(&mut self, node: NodeId, is_paused: bool, now: Time) {
-        let member = &mut self.members[node.index()];
-        if is_paused {
-            member.open_pauses += 1;
-            member.paused_since.get_or_insert(now);
-        } else if member.open_pauses > 1 {
-            member.open_pauses -= 1;
-        } else {
-            self.end_all_pauses(node, now);
-        }
-    }
-
-    /// The last pause of a member ends, or it crashes.
-    pub(super) fn end_all_pauses(&mut self, node: NodeId, now: Time) {
+    pub(super) fn condition_changed(&mut self, change: Change, now: Time) {
         let shortest_pause = self.interval.fraction(SHORTEST_PAUSE_IN_INTERVALS);
-        let member = &mut self.members[node.index()];
-        member.open_pauses = 0;
-        if member.paused_since.take().is_some_and(|since| now - since >= shortest_pause) {
+        let member = &mut self.members[change.node.index()];
+        // If the application gossips itself, its stall halts the whole process, too.
+        if change.after.halted.iter().any(|scope| scope != PauseScope::Application) {
+            member.paused_since.get_or_insert(now);
+        } else if member.paused_since.take().is_some_and(|since| now - since >= shortest_pause) {
             member.resumed = Some(now);
         }
     }

@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use hbsim_base::units::{Span, Time};
 use serde::{Deserialize, Serialize};
 
+use crate::history::History;
 use crate::protocol::{NodeId, Pair};
 
 /// The maximum number of wrong opinions that a run records in detail. All others are only counted.
@@ -255,6 +256,14 @@ pub struct WrongOpinion {
     /// If a heartbeat was still on its way at `start`: how long after `start` the first such
     /// heartbeat arrived. `None` if none arrived while the opinion lasted.
     pub late: Option<Span>,
+}
+
+impl WrongOpinion {
+    /// Whether its subject was marked down while it lasted.
+    pub fn was_acted_on(&self, history: &History) -> bool {
+        let mut verdicts = history.marked_down(self.pair.subject);
+        verdicts.any(|period| period.start <= self.end && self.start <= period.end)
+    }
 }
 
 /// A crash and its detection. Opinions that a late heartbeat withdrew do not count.

@@ -53,22 +53,9 @@ impl FaultEvent {
     }
 }
 
-/// Identifies an active fault. Besides those of the plan, the engine starts faults of its own.
-///
-/// If a restart ends several crashes of a node, they end in this order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum FaultId {
-    /// A fault of the plan, with its number.
-    Planned(u64),
-    /// The crash that keeps a node down after it has left, or before it joins.
-    Stop(NodeId),
-    /// The hang while the application of a node starts.
-    Startup(NodeId),
-    /// The pause by which a stall stops the heartbeats of a node.
-    Silence(NodeId),
-    /// The crash by which an action restarts or fences a node.
-    Action(NodeId),
-}
+/// The number of a fault in the plan.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct FaultId(pub u64);
 
 /// What a fault affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,6 +94,10 @@ pub enum FaultEffect {
     },
     /// The node is no member yet, and all others know that. It joins as after a leave.
     NotJoined,
+    /// The process of an absent node has stopped. No plan contains this, but a trace shows it.
+    Stopped,
+    /// The application of a new process is not ready yet. Only a trace has this, too.
+    Starting,
     /// The process is paused. It resumes when no pause fault is active at the node. A crash ends
     /// all pauses, and a process that is down cannot be paused.
     Pause(PauseEffect),
@@ -163,11 +154,25 @@ impl FaultEffect {
         matches!(self, FaultEffect::Leave { .. } | FaultEffect::NotJoined)
     }
 
+    /// Whether the process is gone.
+    pub fn ends_process(&self) -> bool {
+        matches!(self, FaultEffect::Crash { .. } | FaultEffect::Stopped)
+    }
+
+    /// Whether both are of one kind, such as two hangs, or two pauses of the same scope.
+    pub(crate) fn is_like(&self, other: &FaultEffect) -> bool {
+        match (self, other) {
+            (FaultEffect::Pause(one), FaultEffect::Pause(other)) => one.scope == other.scope,
+            _ => std::mem::discriminant(self) == std::mem::discriminant(other),
+        }
+    }
+
     /// Whether the application does no work, while the rest of the process runs.
     pub fn stalls_application(&self) -> bool {
         matches!(
             self,
             FaultEffect::Hang
+                | FaultEffect::Starting
                 | FaultEffect::Pause(PauseEffect { scope: PauseScope::Application, .. })
         )
     }
@@ -236,8 +241,16 @@ pub enum PauseScope {
     Io,
 }
 
+impl PauseScope {
+    /// If several parts resume at once, they do so in this order.
+    pub(crate) const ALL: [PauseScope; 3] =
+        [PauseScope::Io, PauseScope::Process, PauseScope::Application];
+}
+
 /// What a process does first when it resumes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, serde::Deserialize)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, serde::Deserialize,
+)]
 pub(crate) enum ResumeOrder {
     /// It checks the deadlines of the nodes that it watches, which seem to have been silent during
     /// the whole pause. Its expired timers follow, and only then the messages that would have been

@@ -24,8 +24,10 @@ pub(super) struct Agenda<'a, T: FullTopology> {
     /// The end of the run. Later events are not scheduled.
     end: Time,
     planned_faults: &'a [(Time, FaultEvent)],
+    /// When [`NextEvent::Faults`] is due.
+    next_change: Time,
     pub periodic_timers: PeriodicTimers<T::Timer>,
-    /// When the next fault or timer in the ring is due. Events from the queue never change that.
+    /// When the next fault or timer in the ring is due.
     pub next_planned: Time,
     pub queue: Queue<EventOf<T>>,
     /// Events that are due now and have left the queue, sorted by their [`Rank`].
@@ -44,8 +46,9 @@ pub(super) struct Agenda<'a, T: FullTopology> {
 /// `repr(u8)` is for speed. It keeps the discriminant apart from that of [`ScheduledEvent`], so the
 /// compiler can jump straight from where an event is found to where it is handled.
 #[repr(u8)]
-pub(super) enum NextEvent<'a, T: FullTopology> {
-    Fault(&'a FaultEvent),
+pub(super) enum NextEvent<T: FullTopology> {
+    /// Faults begin or end, or the condition of a node changes by itself.
+    Faults,
     RingTimer(NodeIndex, T::Timer),
     Scheduled(EventOf<T>),
 }
@@ -67,6 +70,7 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
         Agenda {
             end: setup.end,
             planned_faults: setup.faults,
+            next_change: Time::NEVER,
             periodic_timers: PeriodicTimers::new(),
             next_planned: Time::ZERO,
             queue: Queue::new(),
@@ -110,31 +114,39 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
     /// All nodes have set their first timers.
     pub(super) fn start(&mut self) {
         self.periodic_timers.start();
+        self.set_next_change(Time::NEVER);
+    }
+
+    /// Plans [`NextEvent::Faults`] for the next fault, or for `latest` if that is earlier.
+    pub(super) fn set_next_change(&mut self, latest: Time) {
+        self.next_change =
+            self.planned_faults.first().map_or(latest, |(time, _)| latest.min(*time));
         self.update_next_planned();
     }
 
     #[inline(always)]
     fn update_next_planned(&mut self) {
-        let next_fault = self.planned_faults.first().map_or(Time::NEVER, |(time, _)| *time);
-        self.next_planned = next_fault.min(self.periodic_timers.next_time());
+        self.next_planned = self.next_change.min(self.periodic_timers.next_time());
     }
 
     /// Takes what is due at `next_planned`. Returns `None` if that timer has been removed.
     #[inline(always)]
-    pub(super) fn take_planned(&mut self) -> Option<NextEvent<'a, T>> {
-        let event = match self.planned_faults {
-            // A fault wins a tie, so a node that crashes now sends no further heartbeat.
-            [(time, fault_event), later @ ..] if *time == self.next_planned => {
-                self.planned_faults = later;
-                Some(NextEvent::Fault(fault_event))
-            }
-            _ => self
-                .periodic_timers
-                .take_next()
-                .map(|(node_index, timer)| NextEvent::RingTimer(node_index, timer)),
-        };
+    pub(super) fn take_planned(&mut self) -> Option<NextEvent<T>> {
+        // A fault wins a tie, so a node that crashes now sends no further heartbeat.
+        if self.next_change == self.next_planned {
+            return Some(NextEvent::Faults);
+        }
+        let timer = self.periodic_timers.take_next();
         self.update_next_planned();
-        event
+        timer.map(|(node_index, timer)| NextEvent::RingTimer(node_index, timer))
+    }
+
+    /// Takes all events of the plan that are due now.
+    pub(super) fn take_faults(&mut self, now: Time) -> &'a [(Time, FaultEvent)] {
+        let count = self.planned_faults.iter().take_while(|(time, _)| *time == now).count();
+        let (due, later) = self.planned_faults.split_at(count);
+        self.planned_faults = later;
+        due
     }
 
     /// Whether [`Self::next_simultaneous`] has an event.

@@ -10,10 +10,11 @@ use hbsim_base::units::Time;
 
 use super::EventLoop;
 use super::events::ScheduledEvent;
-use super::node_state::{NodeFlag, NodeState};
+use super::node_state::NodeState;
+use crate::history::{History, Status};
 use crate::node_order::{NodeIndex, NodeOrder};
-use crate::outcome::history::{History, Status};
 use crate::protocol::{Detector, FaultEffect, FaultId, FullTopology, NodeId, PauseScope};
+use crate::truth::Truth;
 
 /// Panics if the books do not balance, which is a bug in the engine.
 pub(super) fn check(run: &EventLoop<'_, impl FullTopology, impl Detector>) {
@@ -25,10 +26,10 @@ pub(super) fn check(run: &EventLoop<'_, impl FullTopology, impl Detector>) {
     assert_same("degradations", state.network.active_degradations(), &faults.degradations);
     assert_same("slow nodes", run.receive_queues.active_faults(), &faults.slow_nodes);
     assert_same("drifting clocks", state.faults.clocks.active_faults(), &faults.drifts);
-    faults.check_nodes(&state.node_states, &state.node_order);
+    check_nodes(&state.node_states, &state.node_order, &state.facts.truth());
     for detector in &state.detectors {
         if let Some(history) = &detector.observers.scorer.history {
-            faults.check_history(history);
+            faults.check_history(history, &state.facts.truth());
         }
     }
 }
@@ -57,11 +58,23 @@ fn check_payloads<T: FullTopology>(run: &EventLoop<'_, T, impl Detector>) {
     run.state.payloads.assert_only_referenced_by(&carried);
 }
 
+/// The flags of the event loop say the same as the truth.
+fn check_nodes(node_states: &[NodeState], node_order: &NodeOrder, truth: &Truth) {
+    for (node_index, node_state) in (0..).map(NodeIndex).zip(node_states) {
+        let node = node_order.node_at(node_index);
+        let condition = truth.of(node);
+        assert_eq!(node_state.is_up(), !condition.is_down(), "{node:?}");
+        for scope in PauseScope::ALL {
+            assert_eq!(node_state.has(scope.into()), condition.halted.contains(scope), "{node:?}");
+        }
+    }
+}
+
 fn assert_same(record: &str, recorded: Vec<FaultId>, open: &BTreeSet<FaultId>) {
     assert_eq!(&BTreeSet::from_iter(recorded), open, "the record of {record} has other faults");
 }
 
-/// The faults that have begun and not ended.
+/// The faults of the surroundings that have begun and not ended.
 #[derive(Default)]
 struct OpenFaults {
     partitions: BTreeSet<FaultId>,
@@ -69,61 +82,25 @@ struct OpenFaults {
     slow_nodes: BTreeSet<FaultId>,
     drifts: BTreeSet<FaultId>,
     surges: BTreeSet<FaultId>,
-    crashed: BTreeSet<NodeId>,
-    hung: BTreeSet<NodeId>,
-    pauses: BTreeMap<NodeId, Vec<PauseScope>>,
 }
 
 impl OpenFaults {
     fn of(faults: &BTreeMap<FaultId, (Option<NodeId>, &FaultEffect)>) -> OpenFaults {
         let mut open = OpenFaults::default();
-        for (&id, &(node, effect)) in faults {
-            match (effect, node) {
-                (FaultEffect::Partition(_), _) => _ = open.partitions.insert(id),
-                (FaultEffect::Degradation(_), _) => _ = open.degradations.insert(id),
-                (FaultEffect::SlowProcessing(_), _) => _ = open.slow_nodes.insert(id),
-                (FaultEffect::ClockDrift { .. }, _) => _ = open.drifts.insert(id),
-                (FaultEffect::Surge { .. }, _) => _ = open.surges.insert(id),
-                (FaultEffect::Crash { .. }, Some(node)) => _ = open.crashed.insert(node),
-                (FaultEffect::Hang, Some(node)) => _ = open.hung.insert(node),
-                (FaultEffect::Pause(pause), Some(node)) => {
-                    open.pauses.entry(node).or_default().push(pause.scope)
-                }
-                // An absent node also has a crash.
-                _ => (),
-            }
+        for (&id, (_, effect)) in faults {
+            match effect {
+                FaultEffect::Partition(_) => open.partitions.insert(id),
+                FaultEffect::Degradation(_) => open.degradations.insert(id),
+                FaultEffect::SlowProcessing(_) => open.slow_nodes.insert(id),
+                FaultEffect::ClockDrift { .. } => open.drifts.insert(id),
+                FaultEffect::Surge { .. } => open.surges.insert(id),
+                _ => continue,
+            };
         }
         open
     }
 
-    /// Whether a fault can explain this pause. The node need not have the pause, because a crash
-    /// ends it before its fault ends.
-    fn can_pause(&self, node: NodeId, scope: PauseScope) -> bool {
-        self.pauses.get(&node).is_some_and(|scopes| scopes.contains(&scope))
-            || (scope == PauseScope::Application && self.hung.contains(&node))
-    }
-
-    fn check_nodes(&self, node_states: &[NodeState], node_order: &NodeOrder) {
-        for node in &self.crashed {
-            assert!(
-                !node_states[node_order.index_of(*node).as_usize()].is_up(),
-                "{node:?} is up during its crash"
-            );
-        }
-        for (node_index, node_state) in (0..).map(NodeIndex).zip(node_states) {
-            if node_state.is_unimpaired() {
-                continue;
-            }
-            let node = node_order.node_at(node_index);
-            assert!(node_state.is_up() || self.crashed.contains(&node), "{node:?} stays down");
-            for scope in [PauseScope::Process, PauseScope::Application, PauseScope::Io] {
-                let is_paused = node_state.has(NodeFlag::from(scope));
-                assert!(!is_paused || self.can_pause(node, scope), "{node:?} stays paused");
-            }
-        }
-    }
-
-    fn check_history(&self, history: &History) {
+    fn check_history(&self, history: &History, truth: &Truth) {
         for id in history.open_faults() {
             let kinds = [&self.partitions, &self.degradations, &self.surges];
             assert!(
@@ -138,10 +115,11 @@ impl OpenFaults {
                 let has_reason = match *status {
                     Status::CutOff => !self.partitions.is_empty(),
                     Status::Degraded(id) => self.degradations.contains(&id),
-                    Status::Paused(scope) => self.can_pause(node, scope),
-                    Status::Hung => self.hung.contains(&node),
-                    Status::Crashed { .. } => self.crashed.contains(&node),
-                    Status::Starting | Status::MarkedDown | Status::Leading => true,
+                    Status::Paused(scope) => truth.of(node).paused.contains(scope),
+                    Status::Hung => truth.of(node).hangs,
+                    Status::Crashed { .. } => truth.of(node).is_down(),
+                    Status::Starting => truth.of(node).is_starting(),
+                    Status::MarkedDown | Status::Leading => true,
                 };
                 assert!(has_reason, "{status:?} of {node:?} never ends in the history");
             }

@@ -24,10 +24,10 @@ use super::paused_nodes::TimerPosition;
 use super::reception::message_reached_host;
 use super::state::{SimulationState, single_detector};
 use crate::event_log::{Event, MessageStep};
+use crate::load::{Backlogs, Load, Work};
 use crate::monitoring::evidence;
 use crate::network::MissingReason;
 use crate::node_order::NodeIndex;
-use crate::outcome::load::{Backlogs, Load, Work};
 use crate::protocol::{Detector, FullTopology, PauseScope};
 
 /// A task does not wait for less work than this many seconds. Sums of requests are not exact.

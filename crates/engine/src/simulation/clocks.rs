@@ -35,13 +35,13 @@ impl DriftingClocks {
         self.drifts.values().flatten().map(|(id, _)| *id).collect()
     }
 
-    /// Updates the rate of a clock. Returns whether any fault affects the clock afterwards.
+    /// Updates the rate of a clock.
     pub(super) fn change_drift(
         &mut self,
         node_index: NodeIndex,
         fault_id: FaultId,
         change: DriftChange,
-    ) -> bool {
+    ) {
         let drifts = self.drifts.entry(node_index).or_default();
         match change {
             DriftChange::Starts { ppm } => drifts.push((fault_id, ppm)),
@@ -51,6 +51,5 @@ impl DriftingClocks {
         let total_ppm = drifts.iter().map(|(_, ppm)| ppm).sum::<f64>();
         self.rates.resize(self.rates.len().max(node_index.as_usize() + 1), 1.0);
         self.rates[node_index] = 1.0 + total_ppm.max(SLOWEST_CLOCK_PPM) / 1e6;
-        !drifts.is_empty()
     }
 }

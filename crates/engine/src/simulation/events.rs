@@ -105,10 +105,6 @@ pub(super) enum RestartStep {
 pub(super) enum MembershipStep {
     /// The node tells its observers that it leaves.
     Announce,
-    /// The process of a leaving node ends.
-    Stop,
-    /// The application has started.
-    Ready,
     /// This detector begins to check the new process, because its initial delay is over.
     FirstCheck(DetectorId),
     /// The application has not started within `RestartPolicy::start_within`.

@@ -1,128 +1,101 @@
-//! Records that a fault starts or ends, in up to three places:
-//!
-//! - The event log is for traces.
-//! - The `History` is for timelines, and for the results of clients.
-//! - In `RecentFaults`, gossip looks up whether a pause has caused a false positive.
+//! Tells the event log and the history what faults do. The log is for traces, and the history for
+//! timelines and the results of clients.
 
-use super::state::{SimulationState, scorers};
+use hbsim_base::units::Time;
+
 use crate::event_log::{ActiveFault, Event};
-use crate::outcome::history::{Status, StopReason};
-use crate::protocol::{Cluster, Detector, FaultEffect, FaultId, FullTopology, NodeId, PauseScope};
+use crate::history::{History, Status};
+use crate::protocol::{Cluster, FaultEffect, FaultId};
+use crate::run_facts::RunFacts;
+use crate::truth::{Absence, Change, Condition, ProcessState, StopReason};
 
-/// A fault whose target is known to be `node`.
-pub(super) fn active_fault(
-    id: FaultId,
-    node: Option<NodeId>,
-    effect: &FaultEffect,
+/// Logs what ends with a change, and then what begins.
+pub(super) fn log_change(facts: &RunFacts, change: Change, now: Time) {
+    let fault = |effect: &FaultEffect, condition: Condition| ActiveFault {
+        id: FaultId::default(),
+        node: Some(change.node),
+        effect: effect.clone(),
+        by_action: condition.is_killed && effect.ends_process(),
+    };
+    let before = effects_in(change.before);
+    let after = effects_in(change.after);
+
+    for effect in &before {
+        // A pause that ends with its process must not look as if the node had resumed.
+        let has_own_end = !change.after.is_down() || effect.is_planned_absence();
+        if has_own_end && !after.iter().any(|other| other.is_like(effect)) {
+            facts.log(now, Event::FaultEnded(fault(effect, change.before)));
+        }
+    }
+    for effect in &after {
+        if !before.iter().any(|other| other.is_like(effect)) {
+            facts.log(now, Event::FaultStarted(fault(effect, change.after)));
+        }
+    }
+}
+
+/// A condition in the words of a trace.
+fn effects_in(condition: Condition) -> Vec<FaultEffect> {
+    let mut effects = Vec::new();
+    match condition.absence {
+        Some(Absence::Left) => effects.push(FaultEffect::Leave { drain: Default::default() }),
+        Some(Absence::NotJoined) => effects.push(FaultEffect::NotJoined),
+        None => (),
+    }
+    match condition.process {
+        ProcessState::Running if condition.hangs => effects.push(FaultEffect::Hang),
+        ProcessState::Running => (),
+        ProcessState::Starting => effects.push(FaultEffect::Starting),
+        ProcessState::Down { reason: StopReason::Left | StopReason::NotJoined, .. } => {
+            effects.push(FaultEffect::Stopped)
+        }
+        ProcessState::Down { refuses_connections, .. } => {
+            effects.push(FaultEffect::Crash { refuses_connections })
+        }
+    }
+    effects.extend(condition.paused.iter().map(FaultEffect::pause));
+    effects
+}
+
+/// A fault of the surroundings begins or ends. Slow processing and clock drift do not affect
+/// clients, and are left out.
+pub(super) fn add_to_history(
+    history: &mut History,
+    fault: &ActiveFault,
+    begins: bool,
     cluster: Cluster,
-) -> ActiveFault {
-    let effect = effect.with_node(node, cluster.members);
-    let by_action = matches!(id, FaultId::Action(_));
-    let as_planned = matches!(id, FaultId::Stop(_) | FaultId::Startup(_));
-    ActiveFault { id, node, effect, by_action, as_planned }
-}
-
-pub(super) fn record_start(
-    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
-    fault: &ActiveFault,
+    now: Time,
 ) {
-    state.log(Event::FaultStarted(fault.clone()));
-    add_to_history(state, fault, true);
-    add_to_recent_faults(state, fault, true);
-}
-
-pub(super) fn record_end(
-    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
-    fault: &ActiveFault,
-) {
-    state.log(Event::FaultEnded(fault.clone()));
-    add_to_history(state, fault, false);
-    add_to_recent_faults(state, fault, false);
-}
-
-/// Only pauses are added, and a pause of the application only if heartbeats need the application.
-fn add_to_recent_faults(
-    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
-    fault: &ActiveFault,
-    begins: bool,
-) {
-    let (FaultEffect::Pause(pause), Some(node)) = (&fault.effect, fault.node) else { return };
-    if pause.scope == PauseScope::Application && !state.properties.process.needs_application() {
-        return;
-    }
-    for scorer in scorers(&mut state.detectors) {
-        if let Some(recent_faults) = &mut scorer.recent_faults {
-            recent_faults.set_paused(node, begins, state.now);
-        }
-    }
-}
-
-/// Slow processing and clock drift do not affect clients, and are left out.
-///
-/// Surges, partitions and degradations are noted by `id`, once at the start and once at the end.
-fn add_to_history(
-    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
-    fault: &ActiveFault,
-    begins: bool,
-) {
-    if !state.setup.needs_history() {
-        return;
-    }
-
     let ActiveFault { id, node, ref effect, .. } = *fault;
-    for scorer in scorers(&mut state.detectors) {
-        match (effect, node) {
-            (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
-                let reason = match state.faults.absences.of(node) {
-                    Some(absence) if absence.has_left => StopReason::Left,
-                    Some(_) => StopReason::NotJoined,
-                    None if scorer.restarts.is_killed_by_mistake(node) => StopReason::FalsePositive,
-                    None => StopReason::Failure,
-                };
-                let status = Status::Crashed { refuses_connections, reason };
-                scorer.record(node, status, begins, state.now);
+    match effect {
+        &FaultEffect::Surge { factor } if begins => history.begin_surge(id, factor, now),
+        FaultEffect::Surge { .. } => history.end_surge(id, now),
+        // A fault of one redundant channel only affects heartbeats, and no clients.
+        _ if effect.channel().is_some() => (),
+        FaultEffect::Partition(partition) => {
+            if begins {
+                history.begin_partition(id, partition, node, now);
+            } else {
+                history.end_partition(id, now);
             }
-            (FaultEffect::Hang, Some(node)) => scorer.record(node, Status::Hung, begins, state.now),
-            (FaultEffect::Pause(pause), Some(node)) => {
-                scorer.record(node, Status::Paused(pause.scope), begins, state.now)
-            }
-            (&FaultEffect::Surge { factor }, _) => {
-                let Some(history) = &mut scorer.history else { continue };
-                if begins {
-                    history.begin_surge(id, factor, state.now);
-                } else {
-                    history.end_surge(id, state.now);
+            // In a partial partition, some nodes still reach all others. Clients are taken to do
+            // so, too, so no node is cut off from them.
+            if !partition.is_partial(cluster.nodes()) {
+                for affected in partition.cut_off(node) {
+                    history.set(affected, Status::CutOff, begins, now);
                 }
             }
-            // A fault of one redundant channel only affects heartbeats, and no clients.
-            _ if effect.channel().is_some() => (),
-            (FaultEffect::Partition(partition), _) => {
-                let Some(history) = &mut scorer.history else { continue };
-                if begins {
-                    history.begin_partition(id, partition, node, state.now);
-                } else {
-                    history.end_partition(id, state.now);
-                }
-                // In a partial partition, some nodes still reach all others. Clients are taken to
-                // do so, too, so no node is cut off from them.
-                if !partition.is_partial(state.setup.cluster.nodes()) {
-                    for affected in partition.cut_off(node) {
-                        scorer.record(affected, Status::CutOff, begins, state.now);
-                    }
-                }
-            }
-            (FaultEffect::Degradation(degradation), _) => {
-                let Some(history) = &mut scorer.history else { continue };
-                if begins {
-                    history.begin_degradation(id, degradation, node, state.now);
-                } else {
-                    history.end_degradation(id, state.now);
-                }
-                for affected in degradation.nodes(node) {
-                    scorer.record(affected, Status::Degraded(id), begins, state.now);
-                }
-            }
-            _ => (),
         }
+        FaultEffect::Degradation(degradation) => {
+            if begins {
+                history.begin_degradation(id, degradation, node, now);
+            } else {
+                history.end_degradation(id, now);
+            }
+            for affected in degradation.nodes(node) {
+                history.set(affected, Status::Degraded(id), begins, now);
+            }
+        }
+        _ => (),
     }
 }

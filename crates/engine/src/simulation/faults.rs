@@ -1,209 +1,124 @@
-//! Starts and ends faults.
+//! Carries out the plan of the faults, one instant at a time.
 //!
-//! Faults can overlap. If a node has one crash from 10 s to 30 s and another from 20 s to 40 s, it
-//! goes down at 10 s and restarts at 40 s, and nothing happens in between. Pauses, hangs and
-//! absences hide each other in the same way: see `pauses` and `membership`. All other faults, such
-//! as partitions, are *independent*: each takes effect by itself.
-//!
-//! Most faults come from the plan of the run. The engine also starts some of its own, which
-//! [`FaultId`] lists. For example, it restarts a node by starting a crash and ending it later.
+//! Crashes, hangs, pauses and absences go to the truth, which calculates the condition of their
+//! node. The other faults change the *surroundings* of a process: its links, its clock, the speed
+//! of its machine, or its clients. Each of these has its own list of active faults.
 
-use hbsim_base::units::Span;
+use std::collections::BTreeSet;
 
 use super::clocks::DriftChange;
-use super::events::ConnectionClose;
-use super::fault_records::{active_fault, record_end, record_start};
+use super::fault_records::add_to_history;
 use super::node_state::NodeFlag;
-use super::state::{SimulationState, scorers};
-use super::{EventLoop, membership, pauses, tcp};
-use crate::event_log::ActiveFault;
-use crate::outcome::Leaders;
+use super::state::SimulationState;
+use super::{EventLoop, conditions, tcp};
+use crate::event_log::{ActiveFault, Event};
 use crate::protocol::{
-    Detector, DisconnectPolicy, FaultEffect, FaultEvent, FaultId, FaultTarget, FullTopology, NodeId,
+    Detector, FaultEffect, FaultEvent, FaultId, FaultTarget, FullTopology, NodeId,
 };
 
-/// A fault of the plan starts or ends.
-pub(super) fn apply_event<'a>(
-    run: &mut EventLoop<'a, impl FullTopology, impl Detector>,
-    event: &'a FaultEvent,
-) {
-    let (fault_id, target, effect) = match event {
-        FaultEvent::Begin { fault_id, target, effect } => (*fault_id, *target, effect),
-        FaultEvent::End { fault_id } => return end_fault(run, FaultId::Planned(*fault_id)),
-    };
+/// Begins and ends all faults that are due now. Only then do nodes notice anything, so the order
+/// of these faults does not matter.
+#[inline(never)]
+pub(super) fn apply_due(run: &mut EventLoop<'_, impl FullTopology, impl Detector>) {
+    let now = run.state.now;
+    let events = run.state.agenda.take_faults(now);
+    let mut changed_clocks = BTreeSet::new();
 
-    // The plan cannot know who leads, so such a target is looked up now. Without a leader, the
-    // fault does not start.
-    let leader = run.state.leaders.as_ref().and_then(Leaders::leader);
-    let node = match (target, leader) {
-        (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
-        (FaultTarget::Follower(skipped_members), Some(leader)) => {
-            Some(NodeId((leader.0 + skipped_members + 1) % run.state.setup.cluster.members))
+    // Beginnings come first, so that two faults that touch leave no gap.
+    for (_, event) in events {
+        let FaultEvent::Begin { fault_id, target, effect } = event else { continue };
+        let node = node_of(*target, &run.state);
+        if node.is_none() && *target != FaultTarget::Network {
+            continue;
         }
-        (FaultTarget::Network, _) => None,
-        (FaultTarget::Leader | FaultTarget::Follower(_), None) => return,
-    };
-    start_fault(run, FaultId::Planned(fault_id), node, effect);
+
+        let id = FaultId(*fault_id);
+        run.state.faults.by_id.insert(id, (node, effect));
+        for detector in &mut run.state.detectors {
+            detector.observers.scorer.fault_started(effect, node, now);
+        }
+        if let Some(node) = node
+            && changes_condition(effect)
+        {
+            let has_end = !run.state.faults.endless.contains(fault_id);
+            run.state.facts.truth.borrow_mut().begin_fault(node, id, effect, has_end);
+        } else {
+            let fault = record(&mut run.state, id, node, effect, true);
+            begin_in_surroundings(run, &fault, &mut changed_clocks);
+        }
+    }
+
+    for (_, event) in events {
+        let FaultEvent::End { fault_id } = event else { continue };
+        let id = FaultId(*fault_id);
+        let Some((node, effect)) = run.state.faults.by_id.remove(&id) else { continue };
+        if let Some(node) = node
+            && changes_condition(effect)
+        {
+            run.state.facts.truth.borrow_mut().end_fault(node, id);
+        } else {
+            let fault = record(&mut run.state, id, node, effect, false);
+            end_in_surroundings(run, &fault, &mut changed_clocks);
+        }
+    }
+
+    for node in changed_clocks {
+        follow_clock(&mut run.state, node);
+    }
+    run.state.facts.truth.borrow_mut().pass_time(now);
+    conditions::update(run);
 }
 
-/// Starts a fault at a node, or in the network if `node` is `None`.
-pub(super) fn start_fault<'a>(
-    run: &mut EventLoop<'a, impl FullTopology, impl Detector>,
+/// The plan cannot know who leads, so that is looked up when the fault begins. Without a leader,
+/// such a fault has no node, and does not begin.
+fn node_of(
+    target: FaultTarget,
+    state: &SimulationState<'_, impl FullTopology, impl Detector>,
+) -> Option<NodeId> {
+    match target {
+        FaultTarget::Node(node) => Some(node),
+        FaultTarget::Leader => state.acting_leader(),
+        FaultTarget::Follower(skipped_members) => {
+            let NodeId(leader) = state.acting_leader()?;
+            Some(NodeId((leader + skipped_members + 1) % state.setup.cluster.members))
+        }
+        FaultTarget::Network => None,
+    }
+}
+
+fn changes_condition(effect: &FaultEffect) -> bool {
+    matches!(effect, FaultEffect::Crash { .. } | FaultEffect::Hang | FaultEffect::Pause(_))
+        || effect.is_planned_absence()
+}
+
+/// Records that a fault of the surroundings begins or ends. Returns it with its complete effect.
+fn record(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     id: FaultId,
     node: Option<NodeId>,
-    effect: &'a FaultEffect,
-) {
-    // Even a fault that changes nothing now is kept, because it may outlast the others.
-    run.state.faults.by_id.insert(id, (node, effect));
-    let fault = &active_fault(id, node, effect, run.state.setup.cluster);
-    let has_effect = match (effect, node) {
-        (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
-            start_crash(run, fault, node, refuses_connections)
-        }
-        (&FaultEffect::Pause(pause), Some(node)) => pauses::start_pause(run, fault, node, pause),
-        (FaultEffect::Hang, Some(node)) => pauses::start_hang(run, fault, node),
-        (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some(node)) => {
-            membership::start_absence(run, fault, node)
-        }
-        _ => {
-            start_independent(run, fault);
-            true
-        }
-    };
-    if !has_effect {
-        return;
-    }
+    effect: &FaultEffect,
+    begins: bool,
+) -> ActiveFault {
+    let cluster = state.setup.cluster;
+    let effect = effect.with_node(node, cluster.members);
+    let fault = ActiveFault { id, node, effect, by_action: false };
 
-    if let FaultId::Planned(_) = id {
-        for scorer in scorers(&mut run.state.detectors) {
-            scorer.fault_started(effect, node, run.state.now);
-        }
-    }
-
-    // A node that fails while it is marked down gets no new verdict, which would trigger its
-    // restart. So look for restarts now.
-    if let Some(restarts) = &mut run.restarts {
-        restarts.follow_verdicts(&mut run.state);
-    }
-}
-
-pub(super) fn end_fault(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, id: FaultId) {
-    // A restart may have ended the fault already, or it may never have started.
-    let Some((node, effect)) = run.state.faults.by_id.remove(&id) else { return };
-    let fault = &active_fault(id, node, effect, run.state.setup.cluster);
-    match (effect, node) {
-        (FaultEffect::Crash { .. }, Some(node)) => end_crash(run, fault, node),
-        (FaultEffect::Pause(pause), Some(node)) => pauses::end_pause(run, fault, node, pause.scope),
-        (FaultEffect::Hang, Some(node)) => pauses::end_hang(run, fault, node),
-        (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some(node)) => {
-            membership::end_absence(run, fault, node)
-        }
-        _ => end_independent(run, fault),
-    }
-}
-
-/// Starts a fault that is not in the plan, unless it is active already.
-pub(super) fn start_once<'a>(
-    run: &mut EventLoop<'a, impl FullTopology, impl Detector>,
-    id: FaultId,
-    node: NodeId,
-    effect: &'a FaultEffect,
-) {
-    if !run.state.faults.by_id.contains_key(&id) {
-        start_fault(run, id, Some(node), effect);
-    }
-}
-
-/// Returns false if the node is down already.
-fn start_crash(
-    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
-    fault: &ActiveFault,
-    node: NodeId,
-    refuses_connections: bool,
-) -> bool {
-    let state = &mut run.state;
-    let node_index = state.node_order.index_of(node);
-    let was_up = state.node_states[node_index].start_crash(refuses_connections);
-    if !was_up {
-        return false;
-    }
-    record_start(state, fault);
-
-    if let Some(leaders) = &mut state.leaders {
-        leaders.stop_leading(node, state.now);
-    }
-    let pair_count = state.counted_pairs_of(node);
-    // A crash during a start is a new failure, so the one from which the node was recovering ends.
-    for number in 0..state.detectors.len() {
-        if state.detectors[number].observers.scorer.crashes_while_starting(node) {
-            let observers = state.counted_observers_of(node);
-            let scorer = &mut state.detectors[number].observers.scorer;
-            scorer.replace_open_failure(node, &observers, state.now);
-        }
-    }
+    let event = if begins { Event::FaultStarted } else { Event::FaultEnded };
+    state.log(event(fault.clone()));
     for detector in &mut state.detectors {
-        detector.observers.scorer.node_crashed(node, pair_count, state.now);
-        detector.observer_crashed(node_index, state.now);
-    }
-
-    // Whatever waited in the process is lost with it, and its pauses and hangs are over. They stay
-    // in the list of active faults, but their end will change nothing.
-    run.receive_queues.clear(state, node_index);
-    if let Some(busy_nodes) = &mut run.busy_nodes {
-        busy_nodes.clear(state, node_index);
-    }
-    pauses::clear(run, node_index);
-    run.state.faults.hangs.remove(&node);
-
-    // Only a host that is still up can close the connections of the process.
-    if refuses_connections
-        && run.state.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore
-    {
-        ConnectionClose::send_all(&mut run.state, node_index);
-    }
-    true
-}
-
-/// The node restarts, unless another crash keeps it down.
-fn end_crash(
-    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
-    fault: &ActiveFault,
-    node: NodeId,
-) {
-    let state = &mut run.state;
-    let node_index = state.node_order.index_of(node);
-    let is_up = state.node_states[node_index].end_crash();
-    if !is_up {
-        return;
-    }
-    record_end(state, fault);
-
-    let observers = state.counted_observers_of(node);
-    let pair_count = state.counted_pairs_of(node);
-    let is_member = state.setup.cluster.is_member(node);
-    for scorer in scorers(&mut state.detectors) {
-        if is_member && state.setup.startup > Span::ZERO {
-            scorer.startup_began(node, state.now);
+        if let Some(history) = &mut detector.observers.scorer.history {
+            add_to_history(history, &fault, begins, cluster, state.now);
         }
-        scorer.node_restarted(node, pair_count, &observers, state.now);
     }
-
-    // The new process remembers nothing of the old one.
-    run.nodes[node_index] = run.start_node(node_index);
-    membership::tell_new_process_of_absences(run, node_index);
-    if is_member {
-        membership::member_started(run, node, node_index);
-    }
-    run.notify_observers();
+    fault
 }
 
-/// Starts a fault that takes effect whatever other faults are active.
-fn start_independent(
+fn begin_in_surroundings(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
     fault: &ActiveFault,
+    changed_clocks: &mut BTreeSet<NodeId>,
 ) {
     let state = &mut run.state;
-    record_start(state, fault);
     match (&fault.effect, fault.node) {
         (FaultEffect::Partition(partition), node) => {
             let cluster = state.setup.cluster;
@@ -217,17 +132,22 @@ fn start_independent(
             let node_index = state.node_order.index_of(node);
             run.receive_queues.slow_down(state, node_index, fault.id, distribution)
         }
-        (FaultEffect::ClockDrift { ppm }, Some(node)) => {
-            change_drift(state, node, fault.id, DriftChange::Starts { ppm: *ppm })
+        (&FaultEffect::ClockDrift { ppm }, Some(node)) => {
+            let node_index = state.node_order.index_of(node);
+            state.faults.clocks.change_drift(node_index, fault.id, DriftChange::Starts { ppm });
+            changed_clocks.insert(node);
         }
         // A surge only needs its record, from which the requests of clients follow.
         _ => (),
     }
 }
 
-fn end_independent(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, fault: &ActiveFault) {
+fn end_in_surroundings(
+    run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
+    fault: &ActiveFault,
+    changed_clocks: &mut BTreeSet<NodeId>,
+) {
     let state = &mut run.state;
-    record_end(state, fault);
     match (&fault.effect, fault.node) {
         (FaultEffect::Partition(_), _) => {
             state.facts.partitions.borrow_mut().end(fault.id, state.now);
@@ -242,23 +162,19 @@ fn end_independent(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, fa
             run.receive_queues.end_slow_down(state, node_index, fault.id)
         }
         (FaultEffect::ClockDrift { .. }, Some(node)) => {
-            change_drift(state, node, fault.id, DriftChange::Ends)
+            let node_index = state.node_order.index_of(node);
+            state.faults.clocks.change_drift(node_index, fault.id, DriftChange::Ends);
+            changed_clocks.insert(node);
         }
         _ => (),
     }
 }
 
-/// Changes the rate of a clock. Timers that are already set do not move.
-fn change_drift(
-    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
-    node: NodeId,
-    id: FaultId,
-    change: DriftChange,
-) {
+/// The clock of a node has a new rate. Timers that are already set do not move.
+fn follow_clock(state: &mut SimulationState<'_, impl FullTopology, impl Detector>, node: NodeId) {
     let node_index = state.node_order.index_of(node);
-    let is_drifting = state.faults.clocks.change_drift(node_index, id, change);
-    state.node_states[node_index].set(NodeFlag::ClockDrifts, is_drifting);
     let rate = state.faults.clocks.rate(node_index);
+    state.node_states[node_index].set(NodeFlag::ClockDrifts, rate != 1.0);
 
     // Deadlines follow the clock of their observer, so a check can be due earlier now.
     let now = state.now;

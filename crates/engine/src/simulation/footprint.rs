@@ -9,11 +9,13 @@ use crate::monitoring::{FailureDetector, MonitoringPolicy, Tables};
 use crate::node_order::NodeOrder;
 use crate::outcome::Scorer;
 use crate::protocol::{Detector, FullTopology};
+use crate::truth::Condition;
 
 /// The memory that a run needs for each node, pair and so on.
 pub(crate) fn footprint<T: FullTopology, D: Detector>(policy: &MonitoringPolicy<D>) -> Footprint {
     Footprint {
         node: size_of::<NodeState>()
+            + size_of::<Condition>()
             + size_of::<T::Node>()
             + FastPath::BYTES_PER_NODE
             + NodeOrder::BYTES_PER_NODE

@@ -220,7 +220,7 @@ impl<T: FullTopology, D: Detector> NodeInfo for NodeContext<'_, '_, T, D> {
     }
 
     fn is_leaving(&self) -> bool {
-        self.state.faults.absences.contains(self.me)
+        self.state.is_absent(self.me)
     }
 
     fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
@@ -254,7 +254,7 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
 
     fn subject_left(&mut self, subject: NodeId, sent: Time) {
         let indices = self.index_pair(subject);
-        if self.state.faults.absences.contains(subject) {
+        if self.state.is_absent(subject) {
             for detector in &mut self.state.detectors {
                 leaves::subject_left(detector, indices, self.state.now);
             }
@@ -346,7 +346,7 @@ impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
     }
 
     fn acting_leader(&self) -> Option<NodeId> {
-        self.state.leaders.as_ref()?.leader()
+        self.state.acting_leader()
     }
 
     fn set_election_role(&mut self, role: ElectionRole) {

@@ -1,10 +1,11 @@
-//! The true state of a node, which protocols cannot see: whether it is up, and which faults affect
-//! it.
+//! What the event loop must know of a node for each event, packed so that one comparison tells
+//! whether the node acts as usual. It is a cache: the truth owns the condition of the node.
 //!
 //! The *generation* of a node counts its crashes, and so tells its processes apart. A timer that
 //! was set in generation 0 is ignored if it expires after a restart, in generation 1.
 
 use crate::protocol::PauseScope;
+use crate::truth::{Change, Condition};
 
 /// The generation of the process that starts with the run.
 pub(super) const FIRST_GENERATION: u32 = 0;
@@ -12,7 +13,7 @@ pub(super) const FIRST_GENERATION: u32 = 0;
 /// The generation is stored above this many bits of flags.
 const GENERATION_SHIFT: u32 = 32;
 
-/// The true state of one node.
+/// The flags and the message counts of one node.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct NodeState {
     /// Messages sent and received since the warm-up.
@@ -22,8 +23,6 @@ pub(crate) struct NodeState {
     /// The generation in the upper half, the flags in the lower half. The usual case "same
     /// generation and no flag set" is one comparison.
     generation_and_flags: u64,
-    /// How many crash faults are active at this node.
-    active_crashes: u32,
 }
 
 /// A reason why a node does not act as usual.
@@ -104,28 +103,16 @@ impl NodeState {
         !self.has(NodeFlag::Down)
     }
 
-    /// A crash fault starts. Returns true if the node was up.
-    pub(crate) fn start_crash(&mut self, refuses_connections: bool) -> bool {
-        self.active_crashes += 1;
-        self.set(NodeFlag::RefusesConnections, refuses_connections);
-        self.set(NodeFlag::Down, true);
-        let was_up = self.active_crashes == 1;
-        if was_up {
+    /// Copies the new condition of the node. Nothing else sets these flags.
+    pub(crate) fn follow(&mut self, change: Change) {
+        self.set(NodeFlag::Down, change.after.is_down());
+        self.set(NodeFlag::RefusesConnections, change.after.refuses_connections());
+        for scope in PauseScope::ALL {
+            self.set(scope.into(), change.after.halted.contains(scope));
+        }
+        if change.begins(Condition::is_down) {
             self.generation_and_flags += 1 << GENERATION_SHIFT;
         }
-        was_up
-    }
-
-    /// A crash fault ends. Returns true if the node restarts, because no other crash fault is
-    /// active.
-    pub(crate) fn end_crash(&mut self) -> bool {
-        self.active_crashes -= 1;
-        let is_up = self.active_crashes == 0;
-        if is_up {
-            self.set(NodeFlag::Down, false);
-            self.set(NodeFlag::RefusesConnections, false);
-        }
-        is_up
     }
 }
 
@@ -148,21 +135,5 @@ mod tests {
         assert!(!node_state.is_unimpaired() && node_state.generation() == 0);
         node_state.set(NodeFlag::QueuesMessages, false);
         assert!(node_state.is_unimpaired_in(0));
-    }
-
-    #[test]
-    fn a_node_restarts_when_all_crash_faults_have_ended() {
-        let mut node_state = NodeState::default();
-        assert!(node_state.start_crash(false) && !node_state.start_crash(true));
-        assert!(
-            !node_state.is_up()
-                && node_state.has(NodeFlag::RefusesConnections)
-                && node_state.generation() == 1
-        );
-        assert!(!node_state.end_crash() && !node_state.is_up());
-        assert!(
-            node_state.end_crash() && node_state.is_unimpaired_in(1),
-            "the host no longer refuses connections"
-        );
     }
 }

@@ -1,7 +1,4 @@
 //! Paused processes, and the events that wait until they resume.
-//!
-//! Overlapping pauses act as one. With one from 10 s to 30 s and another from 20 s to 40 s, a
-//! message that arrives at 15 s waits until 40 s.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +6,7 @@ use hbsim_base::units::Time;
 use rustc_hash::FxHashMap;
 
 use crate::node_order::NodeIndex;
-use crate::protocol::{FaultId, PauseEffect, ResumeOrder};
+use crate::protocol::ResumeOrder;
 
 /// The nodes that have a pause of one scope, such as the whole process. `E` is an event.
 pub(super) struct PausedNodes<E> {
@@ -24,8 +21,6 @@ pub(super) struct PausedNode<E> {
     pub since: Time,
     /// What it does first when it resumes; `None` leaves that to the topology.
     pub resume_order: Option<ResumeOrder>,
-    /// The pause faults that are active at the node; at least one.
-    active_faults: Vec<FaultId>,
     /// The events that wait, each with the time at which it was due.
     pub delayed_events: Vec<(Time, E)>,
     /// The periodic timers with `MissedTimers::One` that have expired during the pause. Only the
@@ -61,34 +56,24 @@ impl<E> PausedNodes<E> {
         self.by_node.values().flat_map(|node| &node.delayed_events).map(|(_, event)| event)
     }
 
-    /// A pause fault starts.
     pub(super) fn pause(
         &mut self,
         node_index: NodeIndex,
-        fault_id: FaultId,
-        pause: PauseEffect,
+        resume_order: Option<ResumeOrder>,
         now: Time,
     ) {
-        let new_pause = || PausedNode {
+        let paused_node = PausedNode {
             since: now,
-            resume_order: pause.on_resume,
-            active_faults: Vec::new(),
+            resume_order,
             delayed_events: Vec::new(),
             expired_timers: BTreeSet::new(),
         };
-        self.by_node.entry(node_index).or_insert_with(new_pause).active_faults.push(fault_id);
+        self.by_node.insert(node_index, paused_node);
     }
 
-    /// A pause fault ends. Returns the waiting events if the process resumes, because no other
-    /// pause is active.
-    pub(super) fn resume(
-        &mut self,
-        node_index: NodeIndex,
-        fault_id: FaultId,
-    ) -> Option<PausedNode<E>> {
-        let paused_node = self.by_node.get_mut(&node_index)?;
-        paused_node.active_faults.retain(|id| *id != fault_id);
-        if paused_node.active_faults.is_empty() { self.by_node.remove(&node_index) } else { None }
+    /// The pause of a node ends. Returns what has waited.
+    pub(super) fn resume(&mut self, node_index: NodeIndex) -> PausedNode<E> {
+        self.by_node.remove(&node_index).expect("the node is paused")
     }
 
     /// A pause of another scope, `earlier`, has ended. If the node is still paused here, the events
@@ -98,12 +83,6 @@ impl<E> PausedNodes<E> {
             paused_node.delayed_events.splice(..0, earlier.delayed_events.drain(..));
             paused_node.expired_timers.append(&mut earlier.expired_timers);
         }
-    }
-
-    /// The process crashes. Returns the events that waited.
-    pub(super) fn clear(&mut self, node_index: NodeIndex) -> Vec<E> {
-        let Some(paused_node) = self.by_node.remove(&node_index) else { return Vec::new() };
-        paused_node.delayed_events.into_iter().map(|(_, event)| event).collect()
     }
 
     /// Delays an event until the process resumes.
@@ -124,47 +103,13 @@ impl<E> PausedNodes<E> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::PauseScope;
 
     const N0: NodeIndex = NodeIndex(0);
-    const PAUSE: PauseEffect = PauseEffect { scope: PauseScope::Process, on_resume: None };
-
-    fn waiting(paused_node: PausedNode<char>) -> String {
-        paused_node.delayed_events.into_iter().map(|(_, event)| event).collect()
-    }
-
-    #[test]
-    fn a_process_resumes_when_all_pauses_have_ended() {
-        let mut paused_nodes = PausedNodes::new();
-        paused_nodes.pause(N0, FaultId::Planned(1), PAUSE, Time::ZERO);
-        paused_nodes.pause(N0, FaultId::Planned(2), PAUSE, Time::ZERO);
-        for event in "abc".chars() {
-            paused_nodes.delay(N0, event, Time::ZERO);
-        }
-        assert!(
-            paused_nodes.resume(N0, FaultId::Planned(1)).is_none()
-                && paused_nodes.resume(N0, FaultId::Planned(7)).is_none()
-        );
-        assert_eq!(
-            paused_nodes.resume(N0, FaultId::Planned(2)).map(waiting),
-            Some("abc".to_owned())
-        );
-        assert!(paused_nodes.resume(N0, FaultId::Planned(2)).is_none() && paused_nodes.is_empty());
-    }
-
-    #[test]
-    fn a_crash_returns_the_events_that_waited() {
-        let mut paused_nodes = PausedNodes::new();
-        paused_nodes.pause(N0, FaultId::Planned(1), PAUSE, Time::ZERO);
-        paused_nodes.delay(N0, 'a', Time::ZERO);
-        paused_nodes.delay(N0, 'b', Time::ZERO);
-        assert_eq!(paused_nodes.clear(N0), ['a', 'b']);
-    }
 
     #[test]
     fn only_the_first_expiry_of_a_periodic_timer_counts() {
         let mut paused_nodes: PausedNodes<char> = PausedNodes::new();
-        paused_nodes.pause(N0, FaultId::Planned(1), PAUSE, Time::ZERO);
+        paused_nodes.pause(N0, None, Time::ZERO);
         let is_first = [
             TimerPosition::Ring(3),
             TimerPosition::Separate(3),

@@ -108,10 +108,7 @@ impl<T: FullTopology> ReceiveQueues<T> {
         let streams = state.setup.random_streams.of(RandomPurpose::ProcessingDelay);
 
         let mut sum = Span::ZERO;
-        for (fault_id, distribution) in distributions {
-            let FaultId::Planned(fault_number) = fault_id else {
-                unreachable!("only the plan slows nodes down")
-            };
+        for (FaultId(fault_number), distribution) in distributions {
             // Each occurrence of each fault needs its own random numbers. The fault (upper half)
             // and the node (lower half) select the stream. The time and the occurrence select the
             // index in it: reversed, the occurrence lies in the high bits that times rarely use.

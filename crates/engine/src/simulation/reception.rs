@@ -12,9 +12,7 @@ use super::sending::packet_from_host;
 use super::state::SimulationState;
 use crate::event_log::MessageStep;
 use crate::network::{Delivery, FIRST_CHANNEL, MissingReason};
-use crate::protocol::{
-    ConnectionEvent, Detector, DisconnectPolicy, FaultId, FullTopology, PauseScope,
-};
+use crate::protocol::{ConnectionEvent, Detector, DisconnectPolicy, FullTopology, PauseScope};
 
 /// A message is at the host of its receiver. It `arrived` there now, or earlier if it has waited
 /// behind the requests of clients or for the end of a pause.
@@ -51,11 +49,9 @@ pub(super) fn message_reached_host<T: FullTopology>(
     // refused.
     let connects_to_port =
         state.setup.network.connections.is_per_request && (is_for_host || is_for_application);
-    let is_starting = || {
-        let startup = FaultId::Startup(state.node_order.node_at(in_flight.to));
-        state.faults.by_id.contains_key(&startup)
-    };
-    if connects_to_port && is_starting() {
+    if connects_to_port
+        && state.facts.truth().of(state.node_order.node_at(in_flight.to)).is_starting()
+    {
         state.lose_message(channel, &in_flight, MessageStep::ReceiverDown);
         return send_refusal(state, in_flight);
     }

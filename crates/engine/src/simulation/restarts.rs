@@ -11,10 +11,10 @@ use hbsim_base::units::{Span, Time};
 
 use super::EventLoop;
 use super::events::{RestartStep, ScheduledEvent};
-use super::faults::{end_fault, start_once};
 use super::setup::RestartPolicy;
 use super::state::{SimulationState, single_detector};
-use crate::protocol::{Detector, FaultEffect, FaultId, FullTopology, NodeId};
+use crate::protocol::{Detector, FullTopology, NodeId};
+use crate::truth::{Kill, StopReason};
 
 /// The restarts of a run.
 pub(super) struct Restarts<'a> {
@@ -46,8 +46,18 @@ impl<'a> Restarts<'a> {
         }
     }
 
+    /// A node has not started within the time that the policy allows.
+    pub(super) fn give_up_on_start(
+        &mut self,
+        state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+        node: NodeId,
+    ) {
+        single_detector(&mut state.detectors).observers.scorer.restarts.set_too_slow(node, true);
+        self.plan(state, node);
+    }
+
     /// A node will be killed after the delay of the policy.
-    pub(super) fn plan(
+    fn plan(
         &mut self,
         state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
         node: NodeId,
@@ -93,31 +103,21 @@ pub(super) fn handle_step(
         return;
     }
     if let RestartStep::Start = step {
-        return end_crashes(run, node);
+        return state.facts.truth.borrow_mut().start_again(node);
     }
 
     // Both other steps kill the node, which begins a new restart.
     *kill_time = now;
     let is_repeated = matches!(step, RestartStep::KillAgain);
     scorer.node_killed(node, is_repeated, now);
+    let is_mistake = scorer.restarts.is_killed_by_mistake(node);
+    let reason = if is_mistake { StopReason::FalsePositive } else { StopReason::Failure };
     state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
     if let Some(delay) = policy.again_after {
         state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));
     }
-    start_once(run, FaultId::Action(node), node, &policy.crash);
-}
-
-/// A restart ends all crashes of the node, such as the one that was its reason.
-fn end_crashes(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, node: NodeId) {
-    let mut crashes = Vec::new();
-    for (&id, &(affected, effect)) in &run.state.faults.by_id {
-        if affected == Some(node) && matches!(effect, FaultEffect::Crash { .. }) {
-            crashes.push(id);
-        }
-    }
-    for id in crashes {
-        end_fault(run, id);
-    }
+    let kill = Kill { refuses_connections: policy.refuses_connections, reason };
+    state.facts.truth.borrow_mut().kill(node, kill);
 }
 
 /// Whether no verdict may restart a node: it is away as planned, or it has just started and its

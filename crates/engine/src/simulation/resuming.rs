@@ -9,21 +9,18 @@ use hbsim_base::units::Time;
 
 use super::EventLoop;
 use super::events::{EventOf, ScheduledEvent};
-use super::faults::end_fault;
 use super::paused_nodes::PausedNode;
-use super::pauses::leave_at_stall_limit;
+use super::pauses::{EndedPause, leave_at_stall_limit};
 use super::reception::{message_reached_host, process_refusal};
 use crate::node_order::{IndexPair, NodeIndex};
-use crate::protocol::{Detector, FaultId, FullTopology, PauseScope, ResumeOrder};
+use crate::protocol::{Detector, FullTopology, PauseScope, ResumeOrder};
 
 /// A node handles what was due during its pause.
 pub(super) fn resume<T: FullTopology>(
     run: &mut EventLoop<'_, T, impl Detector>,
-    node_index: NodeIndex,
-    scope: PauseScope,
-    paused_node: PausedNode<EventOf<T>>,
+    EndedPause { node_index, scope, waited }: EndedPause<T>,
 ) {
-    let PausedNode { since, resume_order, delayed_events, .. } = paused_node;
+    let PausedNode { since, resume_order, delayed_events, .. } = waited;
     let resume_order = match scope {
         // The node's timers went on while it could not read, so they are ahead of the messages.
         PauseScope::Io => ResumeOrder::TimersFirst,
@@ -44,10 +41,6 @@ pub(super) fn resume<T: FullTopology>(
         {
             leave_at_stall_limit(run, node_index);
         }
-    } else if scope == PauseScope::Application {
-        // A stalled application can have silenced the heartbeats by a second pause: see `pauses`.
-        let node = run.state.node_order.node_at(node_index);
-        end_fault(run, FaultId::Silence(node));
     }
 
     handle_delayed_events(run, &delayed_events, resume_order, ResumeStep::BeforeChecks);

@@ -6,17 +6,18 @@ use std::rc::Rc;
 use hbsim_base::units::{Span, Time};
 
 use crate::event_log::{EventFilter, EventLog};
+use crate::history::History;
+use crate::load::Load;
 use crate::monitoring::{DetectorId, FailureDetector, MonitoringPolicy};
 use crate::network::Network;
 use crate::node_order::NodeOrder;
 use crate::outcome::Scorer;
-use crate::outcome::history::History;
-use crate::outcome::load::Load;
 use crate::protocol::{
     Cluster, Detector, FaultEffect, FaultEvent, FollowedMembers, NodeId, Properties, RandomPurpose,
     RandomStreams,
 };
 use crate::run_facts::RunFacts;
+use crate::truth::Truth;
 
 /// Everything that determines a run, except the topology and the detectors. Equal runs have equal
 /// results on every machine.
@@ -109,8 +110,8 @@ pub struct RestartPolicy {
     /// If set, no verdict restarts a node while its application starts. Instead, the node is
     /// restarted if its start takes longer than this.
     pub start_within: Option<Span>,
-    /// The crash that keeps the node down between the kill and the new start.
-    pub(crate) crash: FaultEffect,
+    /// Whether the host still answers between the kill and the new start.
+    pub(crate) refuses_connections: bool,
 }
 
 /// What all detectors of a run share with the event loop.
@@ -123,7 +124,8 @@ pub(super) fn run_facts(setup: &RunSetup<'_>, properties: &Properties) -> RunFac
         Some(interval) => random_phase(member, interval, random_streams).nanos(),
         None => 0,
     };
-    let mut facts = RunFacts::new(NodeOrder::new(cluster, rank_of));
+    let truth = Truth::new(cluster, properties.process, setup.startup);
+    let mut facts = RunFacts::new(NodeOrder::new(cluster, rank_of), truth);
 
     // A topology may watch only a sample of the members, which stands for all.
     if properties.speed.follows_sample {

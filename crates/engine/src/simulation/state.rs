@@ -4,14 +4,14 @@
 //! same time, and the context needs all of this state.
 //!
 //! The methods here are small steps that several features share. What faults do to this state is in
-//! `faults` and `pauses`.
+//! `faults` and `conditions`.
 
 use std::cell::Ref;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use hbsim_base::units::{Span, Time};
+use rustc_hash::FxHashSet;
 
-use super::absences::Absences;
 use super::agenda::Agenda;
 use super::clocks::DriftingClocks;
 use super::events::{EventOf, InFlight};
@@ -28,9 +28,11 @@ use crate::outcome::message_counts::MessageCounts;
 use crate::outcome::{Leaders, Scorer};
 use crate::protocol::payloads::Payloads;
 use crate::protocol::{
-    Detector, FaultEffect, FaultId, FullTopology, NodeId, PauseScope, Properties, Succession,
+    Detector, FaultEffect, FaultEvent, FaultId, FullTopology, NodeId, PauseScope, Properties,
+    Succession,
 };
 use crate::run_facts::RunFacts;
+use crate::truth::Change;
 
 /// All that the event loop and its features share.
 pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
@@ -61,33 +63,34 @@ pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     pub optimizations: Optimizations,
 }
 
-/// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. For a
-/// healthy node, the event loop only reads its flags in [`NodeState`].
+/// The faults that have begun, and the events that they hold up.
 pub(super) struct ActiveFaults<'a, T: FullTopology> {
     /// Each fault, with the affected node.
     pub by_id: BTreeMap<FaultId, (Option<NodeId>, &'a FaultEffect)>,
+    /// The numbers of the faults in the plan that never end.
+    pub endless: FxHashSet<u64>,
     pub clocks: DriftingClocks,
     pub paused_processes: PausedNodes<EventOf<T>>,
     pub paused_applications: PausedNodes<EventOf<T>>,
     pub paused_io: PausedNodes<EventOf<T>>,
-    /// The faults by which nodes hang.
-    pub hangs: BTreeMap<NodeId, BTreeSet<FaultId>>,
-    /// When the application of a node is ready, or was, after its most recent start.
-    pub ready_times: BTreeMap<NodeId, Time>,
-    pub absences: Absences,
 }
 
 impl<T: FullTopology> ActiveFaults<'_, T> {
-    fn none() -> Self {
+    fn new(plan: &[(Time, FaultEvent)]) -> Self {
+        let mut endless = FxHashSet::default();
+        for (_, event) in plan {
+            match event {
+                FaultEvent::Begin { fault_id, .. } => endless.insert(*fault_id),
+                FaultEvent::End { fault_id } => endless.remove(fault_id),
+            };
+        }
         ActiveFaults {
             by_id: BTreeMap::new(),
             clocks: DriftingClocks::default(),
             paused_processes: PausedNodes::new(),
             paused_applications: PausedNodes::new(),
             paused_io: PausedNodes::new(),
-            hangs: BTreeMap::new(),
-            ready_times: BTreeMap::new(),
-            absences: Absences::default(),
+            endless,
         }
     }
 
@@ -197,7 +200,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             tcp_memory: TcpMemory::default(),
             payloads: Payloads::new(),
             disks: BTreeMap::new(),
-            faults: ActiveFaults::none(),
+            faults: ActiveFaults::new(setup.faults),
             facts,
             leaders: properties.elects_leader.then(|| Leaders::new(setup.count_from)),
             succession: Succession::default(),
@@ -262,7 +265,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     /// A detector checks the table of an observer.
     pub(super) fn check_table(&mut self, detector_id: DetectorId, observer: NodeIndex) {
         // If the observer is leaving, the others no longer talk to it, and silence means nothing.
-        if self.faults.absences.contains(self.node_order.node_at(observer)) {
+        if self.is_absent(self.node_order.node_at(observer)) {
             return;
         }
         let FailureDetector { tables, observers, .. } = &mut self.detectors[detector_id.index()];
@@ -334,6 +337,20 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     }
 
     // Crashes, pauses and partitions.
+
+    pub(super) fn next_change(&mut self) -> Option<Change> {
+        self.facts.truth.borrow_mut().next_change(self.now)
+    }
+
+    /// Whether a node is away as planned, or about to go.
+    #[inline]
+    pub(super) fn is_absent(&self, node: NodeId) -> bool {
+        self.facts.truth().of(node).absence.is_some()
+    }
+
+    pub(super) fn acting_leader(&self) -> Option<NodeId> {
+        self.leaders.as_ref()?.leader()
+    }
 
     /// The generation of a node, or `None` if it is down.
     pub(super) fn generation_if_up(&self, node_index: NodeIndex) -> Option<u32> {

@@ -127,7 +127,7 @@ fn crashes_in(events: &[TimedEvent]) -> impl Iterator<Item = (Time, NodeId)> {
         _ => false,
     };
     let crashes =
-        events.iter().filter(move |logged| logged.event.is_crash() || is_hang(&logged.event));
+        events.iter().filter(move |logged| logged.event.ends_process() || is_hang(&logged.event));
     crashes.flat_map(|logged| logged.event.nodes().map(|(_, node)| (logged.at, node)))
 }
 

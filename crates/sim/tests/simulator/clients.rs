@@ -2,8 +2,9 @@
 
 use hbsim_base::units::Time;
 use hbsim_engine::control::RunControl;
-use hbsim_engine::outcome::{Status, StopReason};
+use hbsim_engine::history::Status;
 use hbsim_engine::simulation::EngineOutput;
+use hbsim_engine::truth::StopReason;
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::single_run::run_in_detail;
 use hbsim_test_support::built_in::{self, scenarios};

@@ -312,7 +312,7 @@ fn a_partition_may_start_again_before_it_ends() {
 #[test]
 fn all_faults_read_back_from_their_resolved_form() {
     let more = [
-        "kind = 'pause'\nnodes = ['m0', 'n3']\nscope = 'application'\nat = '1m'",
+        "kind = 'pause'\nnodes = ['n1', 'n3']\nscope = 'application'\nat = '1m'",
         "kind = 'pause'\nnodes = 'm0'\non_resume = 'messages'\nat = '1m'",
         "kind = 'slow'\nnodes = 'm0'\n\
          added_delay = { kind = 'uniform', min = '1ms', max = '2ms', floor = '1ms' }\nat = '1m'",

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 
 use hbsim_base::units::{Span, Time};
 
-use crate::outcome::history::{History, Status, StatusChange};
+use crate::history::{History, Status, StatusChange};
 use crate::protocol::NodeId;
 
 /// How far a history has been read. Each `take_…` method gives the next item if it is due `now`.

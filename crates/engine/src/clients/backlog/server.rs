@@ -19,8 +19,9 @@ use smallvec::smallvec;
 use super::queue::{Attempts, Batch, RequestQueue, total};
 use crate::clients::timeline::{Disruption, Symptom};
 use crate::clients::{Clients, FailureCause};
-use crate::outcome::history::{Status, StopReason};
-use crate::outcome::load::Work;
+use crate::history::Status;
+use crate::load::Work;
+use crate::truth::StopReason;
 
 #[derive(Clone)]
 pub(super) struct Server {

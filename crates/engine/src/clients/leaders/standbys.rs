@@ -29,7 +29,7 @@ use crate::clients::links::FailureShares;
 use crate::clients::majority::MonitorMajority;
 use crate::clients::outcome::Tally;
 use crate::clients::timeline::{ALWAYS, FOREVER, NodeTimeline};
-use crate::outcome::history::History;
+use crate::history::History;
 use crate::protocol::NodeRole;
 
 /// Adds the results for nodes that each have a standby, and an equal share of the requests.

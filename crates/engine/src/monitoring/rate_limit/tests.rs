@@ -9,7 +9,7 @@ use crate::monitoring::{
     AtDeadline, CheckSchedule, FailureDetector, HeartbeatTimestamp, MonitoringPolicy, Notification,
     PauseGuard, VerdictPolicy,
 };
-use crate::node_order::{IndexPair, NodeIndex, NodeOrder};
+use crate::node_order::{IndexPair, NodeIndex};
 use crate::outcome::Scorer;
 use crate::protocol::{Cluster, Opinion, Properties, RandomStreams, Watches};
 use crate::run_facts::RunFacts;
@@ -55,7 +55,7 @@ impl RateLimitTest {
         let random_streams = RandomStreams::new(1, 0);
         let detector = FailureDetector::new(
             &policy,
-            RunFacts::new(NodeOrder::new(CLUSTER, |_| 0)),
+            RunFacts::plain(CLUSTER),
             &properties,
             1,
             1,

@@ -95,7 +95,7 @@ impl<D: Detector> Deadlines<D> {
         // detector that learns would take the downtime for an interval between heartbeats.
         let detector = &observers.policy.detector;
         if detector.resets_after_restart() {
-            for (&node, &restarted) in &observers.scorer.restarted {
+            for (&node, &restarted) in observers.facts.truth().restarts() {
                 if let Some(entry) = observers.facts.followed.entry_of(node)
                     && subjects.contains(entry)
                     && detector.silent_since(&row.histories[entry]) < restarted

@@ -4,7 +4,6 @@ use super::*;
 use crate::monitoring::tests::policy_with;
 use crate::monitoring::verdict_policy::{MassFailureAlarm, VerdictLimit, VerdictRate};
 use crate::monitoring::{AtDeadline, CheckSchedule, MonitoringPolicy, Notification, VerdictPolicy};
-use crate::node_order::NodeOrder;
 use crate::outcome::Scorer;
 use crate::outcome::run_outcome::Outcome;
 use crate::protocol::properties::Heartbeats;
@@ -65,7 +64,7 @@ impl TableTest {
         let random_streams = RandomStreams::new(1, 0);
         let detector = FailureDetector::new(
             policy,
-            RunFacts::new(NodeOrder::new(CLUSTER, |_| 0)),
+            RunFacts::plain(CLUSTER),
             &properties,
             1,
             1,

@@ -43,7 +43,7 @@ fn failure_detector(
     let scorer = Scorer::new(cluster, properties, Default::default(), Time::ZERO);
     FailureDetector::new(
         policy,
-        RunFacts::new(NodeOrder::new(cluster, |_| 0)),
+        RunFacts::plain(cluster),
         properties,
         channel_count,
         required_channels,
@@ -133,16 +133,13 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
                     direction: BlockedDirection::Both,
                 });
                 let mut partitions = detector.observers.facts.partitions.borrow_mut();
-                partitions.start(FaultId::Planned(1), &partition, cluster, Some(NodeId(node)));
-                partitions.end(FaultId::Planned(1), at(until));
+                partitions.start(FaultId(1), &partition, cluster, Some(NodeId(node)));
+                partitions.end(FaultId(1), at(until));
             }
             NodePaused(node, due) => {
                 evidence::action_delayed(&mut detector, NodeIndex(node), at(due))
             }
-            SubjectRestarted(now) => {
-                detector.observers.scorer.node_crashed(NodeId(SUBJECT), 0, at(now));
-                detector.observers.scorer.node_restarted(NodeId(SUBJECT), 0, &[], at(now));
-            }
+            SubjectRestarted(now) => restart(&mut detector, NodeId(SUBJECT), at(now), at(now)),
             DeadlineChecked(until) => {
                 while let Some(slot) = checks.iter().position(|check| *check <= at(until)) {
                     let now = checks.swap_remove(slot);

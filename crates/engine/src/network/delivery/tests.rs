@@ -109,7 +109,7 @@ fn overrides_and_degradations_of_other_links_change_nothing() {
         latency_factor: 2.0,
         added_latency: Span::ZERO,
     };
-    network_state.start_degradation(FaultId::Planned(1), &Arc::new(degradation), None);
+    network_state.start_degradation(FaultId(1), &Arc::new(degradation), None);
     assert!(!network_state.is_plain());
     assert_eq!(deliveries(&mut network_state, 1, 2, 0), expected);
     assert_eq!(share(&deliveries(&mut network_state, 2, 1, 0), is_lost), 1.0);
@@ -140,9 +140,9 @@ fn a_network_with_only_latency_and_independent_loss_is_plain() {
         latency_factor: 1.0,
         added_latency: Span::ZERO,
     };
-    network_state.start_degradation(FaultId::Planned(7), &Arc::new(degradation), Some(NodeId(1)));
+    network_state.start_degradation(FaultId(7), &Arc::new(degradation), Some(NodeId(1)));
     assert!(!network_state.is_plain());
-    network_state.end_degradation(FaultId::Planned(7), Some(NodeId(1)));
+    network_state.end_degradation(FaultId(7), Some(NodeId(1)));
     assert!(network_state.is_plain());
 }
 
@@ -195,8 +195,8 @@ fn all_kinds_of_loss_are_independent() {
             added_latency: Span::ZERO,
         })
     };
-    network_state.start_degradation(FaultId::Planned(1), &degradation(0.2), Some(NodeId(1)));
-    network_state.start_degradation(FaultId::Planned(2), &degradation(0.5), Some(NodeId(2)));
+    network_state.start_degradation(FaultId(1), &degradation(0.2), Some(NodeId(1)));
+    network_state.start_degradation(FaultId(2), &degradation(0.5), Some(NodeId(2)));
     // Average over many links, because a link can stay bad for a long time.
     let mut lost = 0.0;
     for to in 100..200 {
@@ -218,11 +218,11 @@ fn degradation_multiplies_latency() {
         latency_factor: 2.5,
         added_latency: Span::ZERO,
     };
-    network_state.start_degradation(FaultId::Planned(1), &Arc::new(degradation), Some(NodeId(1)));
+    network_state.start_degradation(FaultId(1), &Arc::new(degradation), Some(NodeId(1)));
     let delivery =
         network_state.attempt(first_attempt([NodeId(1), NodeId(2)], link(1, 2), 0), message_key(1));
     assert_eq!(delivery, Delivery::Arrives(Span::from_millis(25)));
-    network_state.end_degradation(FaultId::Planned(1), Some(NodeId(1)));
+    network_state.end_degradation(FaultId(1), Some(NodeId(1)));
     let delivery =
         network_state.attempt(first_attempt([NodeId(1), NodeId(2)], link(1, 2), 0), message_key(2));
     assert_eq!(delivery, Delivery::Arrives(Span::from_millis(10)));

@@ -92,13 +92,6 @@ fn affects_other_nodes(effect: &FaultEffect) -> bool {
     match effect {
         FaultEffect::Partition(partition) => !partition.sides.is_empty(),
         FaultEffect::Degradation(degradation) => degradation.links != DegradedLinks::AROUND_TARGET,
-        FaultEffect::Crash { .. }
-        | FaultEffect::Hang
-        | FaultEffect::Leave { .. }
-        | FaultEffect::NotJoined
-        | FaultEffect::Pause(_)
-        | FaultEffect::SlowProcessing(_)
-        | FaultEffect::Surge { .. }
-        | FaultEffect::ClockDrift { .. } => false,
+        _ => false,
     }
 }

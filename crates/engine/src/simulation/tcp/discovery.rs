@@ -69,11 +69,10 @@ fn discovery(
         return Discovery::NoSuccessorYet;
     }
 
-    // A client that has started after its server knows the right address. The scorers of all
-    // detectors record the same starts, so the first one will do.
-    let scorer = &state.detectors[0].observers.scorer;
-    let takeover = scorer.last_started(state.node_order.node_at(server.node));
-    if takeover <= scorer.last_started(state.node_order.node_at(client.node)) {
+    // A client that has started after its server knows the right address.
+    let truth = state.facts.truth();
+    let takeover = truth.last_started(state.node_order.node_at(server.node));
+    if takeover <= truth.last_started(state.node_order.node_at(client.node)) {
         return Discovery::NotNeeded;
     }
 

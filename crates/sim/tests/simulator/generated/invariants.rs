@@ -5,8 +5,9 @@ use std::ops::Range;
 
 use hbsim_base::units::{Span, Time};
 use hbsim_engine::control::RunControl;
+use hbsim_engine::history::Status;
 use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
-use hbsim_engine::outcome::{Cause, CrashRecord, MissingCounts, Status};
+use hbsim_engine::outcome::{Cause, CrashRecord, MissingCounts};
 use hbsim_engine::protocol::Authority;
 use hbsim_sim::runner::is_plausible;
 use hbsim_sim::single_run::run_in_detail;

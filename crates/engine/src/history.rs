@@ -12,10 +12,10 @@ use std::sync::Arc;
 use hbsim_base::units::Time;
 use smallvec::SmallVec;
 
-use super::run_outcome::WrongOpinion;
 use crate::protocol::{
     Degradation, FaultId, FollowedMembers, NetworkPartition, NodeId, Pair, PauseScope,
 };
+use crate::truth::{Change, Condition, ProcessState, StopReason};
 
 /// Something that is true of a node for a while.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,19 +41,6 @@ pub enum Status {
     MarkedDown,
     /// It considers itself the leader.
     Leading,
-}
-
-/// Why a process does not run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StopReason {
-    /// It has crashed, or a restart or fencing has ended it because it had failed.
-    Failure,
-    /// A restart or fencing has ended it because of a false positive.
-    FalsePositive,
-    /// The node has left as planned.
-    Left,
-    /// The node is no member yet.
-    NotJoined,
 }
 
 /// The periods of all nodes. One that has not ended lasts until [`Time::AFTER_ANY_RUN`].
@@ -117,7 +104,7 @@ struct NodeHistory {
     /// The positions of the periods that have not ended.
     open: Vec<usize>,
     /// The number of partitions that cut the node off now.
-    isolating_partitions: u32,
+    isolating_partitions: i32,
 }
 
 impl History {
@@ -141,12 +128,6 @@ impl History {
             .iter()
             .filter(|(status, _)| *status == Status::MarkedDown)
             .map(|(_, period)| period)
-    }
-
-    /// Whether the subject of a wrong opinion was marked down while it lasted.
-    pub fn agrees_with(&self, opinion: &WrongOpinion) -> bool {
-        self.marked_down(opinion.pair.subject)
-            .any(|period| period.start <= opinion.end && opinion.start <= period.end)
     }
 
     pub(crate) fn changes(&self) -> &[StatusChange] {
@@ -223,42 +204,52 @@ impl History {
         self.load_factors.push((now, 1.0 + extra));
     }
 
-    /// A status begins, unless the node has it already. A crash ends whatever was true of the
-    /// process.
-    pub(crate) fn begin(&mut self, node: NodeId, status: Status, now: Time) {
+    /// The statuses of a process follow its condition.
+    pub(crate) fn condition_changed(&mut self, change: Change, now: Time) {
+        let history = self.nodes.entry(change.node).or_default();
+        let statuses = statuses_of(change.after);
+        for old in statuses_of(change.before) {
+            if !statuses.contains(&old) {
+                history.end(old, now);
+            }
+        }
+        for status in statuses {
+            history.begin(status, now);
+        }
+        self.changes.push(history.snapshot(change.node, now));
+    }
+
+    /// Any other status begins (`true`) or ends. A node is cut off while any partition does that.
+    pub(crate) fn set(&mut self, node: NodeId, status: Status, mut holds: bool, now: Time) {
+        if !holds && !self.nodes.contains_key(&node) {
+            return;
+        }
         let history = self.nodes.entry(node).or_default();
         if status == Status::CutOff {
-            history.isolating_partitions += 1;
-        }
-        if let Status::Crashed { .. } = status {
-            let ends_with_process =
-                |other| !matches!(other, Status::CutOff | Status::Degraded(_) | Status::MarkedDown);
-            history.end_periods(ends_with_process, now);
+            history.isolating_partitions += if holds { 1 } else { -1 };
+            holds = history.isolating_partitions > 0;
         }
 
-        if !history.open_statuses().any(|open| open == status) {
-            history.open.push(history.periods.len());
-            history.periods.push((status, now..Time::AFTER_ANY_RUN));
+        if holds {
+            history.begin(status, now);
+        } else {
+            history.end(status, now);
         }
         self.changes.push(history.snapshot(node, now));
     }
+}
 
-    /// A status ends, unless another partition still cuts the node off.
-    pub(crate) fn end(&mut self, node: NodeId, status: Status, now: Time) {
-        let Some(history) = self.nodes.get_mut(&node) else { return };
-        if status == Status::CutOff {
-            history.isolating_partitions -= 1;
+fn statuses_of(condition: Condition) -> SmallVec<[Status; USUAL_STATUSES]> {
+    let mut statuses = SmallVec::from_iter(condition.paused.iter().map(Status::Paused));
+    match condition.process {
+        ProcessState::Running if condition.hangs => statuses.push(Status::Hung),
+        ProcessState::Running => (),
+        ProcessState::Starting => statuses.push(Status::Starting),
+        ProcessState::Down { refuses_connections, reason } => {
+            statuses.push(Status::Crashed { refuses_connections, reason })
         }
-        match status {
-            Status::CutOff if history.isolating_partitions > 0 => (),
-            // Crashes can overlap, so the one that ends may have other fields than the open period.
-            Status::Crashed { .. } => {
-                history.end_periods(|other| matches!(other, Status::Crashed { .. }), now)
-            }
-            _ => history.end_periods(|other| other == status, now),
-        }
-        self.changes.push(history.snapshot(node, now));
     }
+    statuses
 }
 
 impl NodeHistory {
@@ -270,15 +261,19 @@ impl NodeHistory {
         StatusChange { time, node, statuses: self.open_statuses().collect() }
     }
 
-    /// Ends the open periods for whose status `ends` is true.
-    fn end_periods(&mut self, ends: impl Fn(Status) -> bool, now: Time) {
-        self.open.retain(|position| {
-            let (status, period) = &mut self.periods[*position];
-            let is_over = ends(*status);
-            if is_over {
-                period.end = now;
-            }
-            !is_over
-        });
+    /// A status begins, unless the node has it already.
+    fn begin(&mut self, status: Status, now: Time) {
+        if !self.open_statuses().any(|open| open == status) {
+            self.open.push(self.periods.len());
+            self.periods.push((status, now..Time::AFTER_ANY_RUN));
+        }
+    }
+
+    fn end(&mut self, status: Status, now: Time) {
+        let found = self.open_statuses().position(|open| open == status);
+        if let Some(index) = found {
+            let (_, period) = &mut self.periods[self.open.remove(index)];
+            period.end = now;
+        }
     }
 }

@@ -1,0 +1,84 @@
+//! Passes each change of the truth on: first to all who keep track of nodes, and then to the nodes.
+//!
+//! Suppose that a monitor resumes at the very instant at which a member restarts. Both changes take
+//! effect before either node acts, so the monitor finds the same world whichever fault comes first
+//! in the file.
+
+use smallvec::SmallVec;
+
+use super::events::ConnectionClose;
+use super::fault_records::log_change;
+use super::{EventLoop, membership, pauses, resuming};
+use crate::protocol::{Detector, DisconnectPolicy, FullTopology};
+use crate::truth::{Change, Condition};
+
+/// Calculates the conditions of all nodes to which something has happened, and acts on the changes.
+#[inline(never)]
+pub(super) fn update(run: &mut EventLoop<'_, impl FullTopology, impl Detector>) {
+    let mut changes = SmallVec::<[Change; 1]>::new();
+    let mut ended_pauses = Vec::new();
+    while let Some(change) = run.state.next_change() {
+        take_effect(run, change);
+        pauses::follow(run, change, &mut ended_pauses);
+        changes.push(change);
+    }
+    let next_due = run.state.facts.truth().next_due();
+    run.state.agenda.set_next_change(next_due);
+
+    // Now the nodes act. A new process remembers nothing of the old one.
+    for change in changes.iter().filter(|change| change.ends(Condition::is_down)) {
+        let node_index = run.state.node_order.index_of(change.node);
+        run.nodes[node_index] = run.start_node(node_index);
+    }
+    for &change in &changes {
+        membership::act_on(run, change);
+
+        // Only a host that is still up can close the connections of the process.
+        if change.begins(Condition::is_down)
+            && change.after.refuses_connections()
+            && run.state.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore
+        {
+            let node_index = run.state.node_order.index_of(change.node);
+            ConnectionClose::send_all(&mut run.state, node_index);
+        }
+    }
+    run.notify_observers();
+    for ended_pause in ended_pauses {
+        resuming::resume(run, ended_pause);
+    }
+}
+
+fn take_effect(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, change: Change) {
+    let state = &mut run.state;
+    let node_index = state.node_order.index_of(change.node);
+    state.node_states[node_index].follow(change);
+    if state.facts.records_events() {
+        log_change(&state.facts, change, state.now);
+    }
+    let Change { node, before, after } = change;
+    if let Some(leaders) = &mut state.leaders {
+        if after.is_down() {
+            leaders.stop_leading(node, state.now);
+        }
+        leaders.set_frozen(node, after.is_frozen, state.now);
+    }
+    let pairs = if before.is_down() == after.is_down() { 0 } else { state.counted_pairs_of(node) };
+    let observers = if before.is_live() { Vec::new() } else { state.counted_observers_of(node) };
+    for detector in &mut state.detectors {
+        detector.observers.scorer.condition_changed(change, pairs, &observers, state.now);
+        detector.condition_changed(change, state.now);
+    }
+    if let Some(restarts) = &mut run.restarts
+        && after.absence.is_some()
+    {
+        restarts.cancel(node);
+    }
+
+    // Whatever waited in a process is lost with it.
+    if change.begins(Condition::is_down) {
+        run.receive_queues.clear(state, node_index);
+        if let Some(busy_nodes) = &mut run.busy_nodes {
+            busy_nodes.clear(state, node_index);
+        }
+    }
+}
