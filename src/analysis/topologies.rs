@@ -2,7 +2,7 @@
 //!
 //! The same timeout would not be fair: gossip needs time to spread, and SWIM needs a failed probe
 //! first. But a detection time is nearly the timeout plus a constant. So short runs with many
-//! crashes measure that constant once for each topology, and no search is needed.
+//! crashes measure that constant for each topology, and no search is needed.
 //!
 //! For example, the user's scenario detects a crash after 10 s, which is the [`Goal`]. If gossip
 //! needs 13 s with a timeout of 10 s, it is compared with a timeout of 7 s.
@@ -29,6 +29,10 @@ pub(crate) const USUAL_TOPOLOGIES: [&str; 4] = ["centralized", "pull", "gossip",
 /// A timeout stays if its detection time is within this share of the goal. With packet loss, false
 /// positives jump at each multiple of the interval, and noise must not move a timeout across one.
 const TOLERANCE: f64 = 0.03;
+
+/// One correction of the timeout is enough, unless it is so short that observers often consider
+/// living nodes dead. Those mistakes also speed up the detection of a crash.
+const MAX_TRIES: usize = 3;
 
 /// Short runs in which one node stays dead last this many times as long, so that a slow detection
 /// does not count as none.
@@ -89,20 +93,36 @@ impl Goal {
         variant: &Variant,
         workers: Workers<'_>,
     ) -> Result<Calibration, Error> {
-        // Try one timeout, and correct it by as much as its detection time misses the goal.
-        let mut timeout = variant.timeout_near(self.first_timeout);
-        if let Some(first_timeout) = timeout {
-            let (scenario, _) = variant.with_timeout(timeout)?;
-            if let Some(detection) = detection_time(&scenario, workers)?
-                && (detection - self.detection).abs() > TOLERANCE * self.detection
-            {
-                timeout = variant.timeout_near(first_timeout + self.detection - detection);
-            }
-        }
-
+        let timeout = self.find_timeout(variant, workers)?;
         let (scenario, _) = variant.with_timeout(timeout)?;
         let worst_node = worst_dead_node(&scenario, workers)?;
         Ok(Calibration { timeout, worst_node })
+    }
+
+    fn find_timeout(self, variant: &Variant, workers: Workers<'_>) -> Result<Option<f64>, Error> {
+        let Some(mut timeout) = variant.timeout_near(self.first_timeout) else { return Ok(None) };
+        let mut last_try: Option<(f64, f64)> = None;
+        for _ in 0..MAX_TRIES {
+            let excess = self.excess(variant, timeout, workers)?;
+            // The detection time changes at least as much as the timeout.
+            let slope = last_try.map_or(1.0, |(last_timeout, last_excess)| {
+                ((excess - last_excess) / (timeout - last_timeout)).max(1.0)
+            });
+            let corrected = variant.timeout_near(timeout - excess / slope).unwrap_or(timeout);
+            if corrected == timeout {
+                break;
+            }
+            last_try = Some((timeout, excess));
+            timeout = corrected;
+        }
+        Ok(Some(timeout))
+    }
+
+    /// By how much the detection time exceeds the goal; 0 if it is near enough, or unknown.
+    fn excess(self, variant: &Variant, timeout: f64, workers: Workers<'_>) -> Result<f64, Error> {
+        let (scenario, _) = variant.with_timeout(Some(timeout))?;
+        let excess = detection_time(&scenario, workers)?.map_or(0.0, |time| time - self.detection);
+        Ok(if excess.abs() > TOLERANCE * self.detection { excess } else { 0.0 })
     }
 }
 

@@ -203,7 +203,15 @@ fn compare_with_metric(
         return cannot_tell("there are too few events for an interval");
     };
 
+    let had_second_verdicts = records.iter().any(|run| !run.outcome.longest_overlooked.is_zero());
     match agreement_of(claim, wide) {
+        Agreement::Disagrees
+            if metric == Metric::DetectionMean
+                && had_second_verdicts
+                && estimate.value < theory =>
+        {
+            cannot_tell("late heartbeats undid verdicts, and the formula is for the last one")
+        }
         Agreement::Agrees if is_inconclusive(metric, estimate.value, theory, wide, records) => {
             cannot_tell("there were too few events")
         }

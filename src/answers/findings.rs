@@ -54,12 +54,16 @@ pub(crate) enum Finding {
     StuckDown {
         nodes_per_run: f64,
     },
-    /// No living observer could see these crashes.
+    /// Nobody could decide about these crashes.
     Unobserved(MissedCrashes),
     /// These crashes were still undetected when their run ended.
     Undetected(MissedCrashes),
     /// A node was down for far longer than the timeout, and came back without being noticed.
     LongUnnoticed {
+        seconds: f64,
+    },
+    /// A dead node counted as alive for far longer than the timeout, and no detection time shows it.
+    Overlooked {
         seconds: f64,
     },
 }
@@ -142,6 +146,11 @@ impl Finding {
         {
             findings.push(Finding::LongUnnoticed { seconds });
         }
+        let overlooked = runs.iter().map(|run| run.outcome.longest_overlooked).max();
+        let seconds = overlooked.unwrap_or_default().seconds();
+        if seconds > FAR_LONGER * time_to_detect(scenario) {
+            findings.push(Finding::Overlooked { seconds });
+        }
         findings
     }
 
@@ -158,6 +167,7 @@ impl Finding {
             Finding::Unobserved(_) => "unobserved",
             Finding::Undetected(_) => "undetected",
             Finding::LongUnnoticed { .. } => "unnoticed",
+            Finding::Overlooked { .. } => "overlooked",
         }
     }
 
@@ -174,13 +184,16 @@ impl Finding {
             Finding::NoFailover { .. } => "a failover lacks the majority of all monitors",
             Finding::StuckDown { .. } => "living nodes stay marked down",
             Finding::Unobserved(_) => {
-                "some crashes have no living observer; a mean is that of the others"
+                "some crashes have too few live observers; a mean is that of the others"
             }
             Finding::Undetected(_) => {
                 "some crashes are never detected; a mean is that of the others"
             }
             Finding::LongUnnoticed { .. } => {
                 "some crashes last far longer than the timeout without being noticed"
+            }
+            Finding::Overlooked { .. } => {
+                "a dead node counts as alive for a long time that no detection time shows"
             }
         }
     }
@@ -231,12 +244,16 @@ impl Finding {
                 short_number(nodes_per_run)
             ),
             Finding::Unobserved(failures) => {
-                format!("{}, because {NO_LIVING_OBSERVER}.", failures.clause())
+                format!("{}, because {NOBODY_CAN_DECIDE}.", failures.clause())
             }
             Finding::Undetected(failures) => format!(
                 "{} before the run ends, which is up to {} later.",
                 failures.clause(),
                 short_duration(failures.longest.seconds())
+            ),
+            Finding::Overlooked { seconds } => format!(
+                "A dead node counts as alive for up to {}, which the detection time does not show.",
+                short_duration(seconds)
             ),
             Finding::LongUnnoticed { seconds } => format!(
                 "A node fails for {} without being noticed, which is far longer than the timeout.",
@@ -247,7 +264,7 @@ impl Finding {
 }
 
 /// The reason that `run` and `why` both give for an unobserved crash.
-pub(super) const NO_LIVING_OBSERVER: &str = "no observer is alive";
+pub(super) const NOBODY_CAN_DECIDE: &str = "too few observers are alive to decide";
 
 impl MissedCrashes {
     /// `2 of 40 crashes are not detected`

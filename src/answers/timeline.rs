@@ -70,8 +70,7 @@ impl<'a> Timeline<'a> {
     ) -> Timeline<'a> {
         let whole_run = TimeRange { from: Time::ZERO, until: Time::ZERO + scenario.duration };
         let shown = BTreeSet::from_iter(nodes.clone());
-        let periods =
-            NodePeriods::new(scenario, log, &shown, whole_run).with_majority_verdicts(history);
+        let periods = NodePeriods::new(scenario, log, &shown, whole_run).with_verdicts(history);
         let end = periods.end.seconds();
         Timeline { scenario, run, nodes, periods, end, last_heartbeats: last_heartbeats(log) }
     }

@@ -56,7 +56,7 @@ pub(crate) struct Incident<'a> {
     pub kind: IncidentKind<'a>,
     /// The outcome of the run.
     pub outcome: &'a Outcome,
-    /// What happened to its nodes, if the majority decides.
+    /// What happened to its nodes, unless the first observer decides.
     pub history: Option<&'a History>,
 }
 
@@ -122,13 +122,16 @@ impl<'a> Incident<'a> {
         let is_list_long_enough = outcome.wrong_opinions.len() < MAX_WRONG_OPINIONS
             || outcome.wrong_opinions.last().is_some_and(|last| last.start > wrong_opinion.end);
 
-        // With a longer timeout, the same silence can cause the wrong opinion at a later time.
+        let elects_leader = self.scenario.topology_properties().elects_leader;
         let is_same_incident = |other: &WrongOpinion| {
+            // With a longer timeout, the same silence can cause the wrong opinion at a later time.
             let is_same_silence = other.last_heartbeat.is_some()
                 && other.last_heartbeat == wrong_opinion.last_heartbeat;
-            other.pair == wrong_opinion.pair
-                && other.end >= wrong_opinion.start
-                && (other.start <= wrong_opinion.end || is_same_silence)
+            let hits_same_nodes = other.pair == wrong_opinion.pair
+                && (other.start <= wrong_opinion.end || is_same_silence);
+            // With other settings, another node may have won the election, and is hit instead.
+            let hits_other_leader = elects_leader && other.cause == wrong_opinion.cause;
+            other.end >= wrong_opinion.start && (hits_same_nodes || hits_other_leader)
         };
         is_list_long_enough && !outcome.wrong_opinions.iter().any(is_same_incident)
     }

@@ -124,19 +124,20 @@ fn diagnose(
     let simulate = |filter| {
         run_in_detail(scenario, run, filter, control).ok_or_else(|| control.reason_to_stop())
     };
-    // Only the history has the verdicts of a majority. A run keeps its history if it has an event
-    // filter, even one that selects nothing.
-    let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
-    let output = simulate(is_by_majority.then(EventFilter::nothing))?;
+    // Unless each opinion is a verdict, only the history says which ones the cluster has acted on.
+    // A run keeps its history if it has an event filter, even one that selects nothing.
+    let authority = scenario.topology_properties().authority;
+    let needs_history = authority != Authority::FirstObserver;
+    let output = simulate(needs_history.then(EventFilter::nothing))?;
     let outcome = &output.outcome;
-    let history = if is_by_majority { output.history.as_ref() } else { None };
+    let history = if needs_history { output.history.as_ref() } else { None };
 
     let topic = match topic {
         Topic::First(FirstFailure::FalsePositive) => match opinion_behind_false_positive(outcome) {
             Some((number, _)) => Topic::WrongOpinion(number),
             None => return Ok(None),
         },
-        Topic::Any => longest_shared_opinion(outcome, history).unwrap_or(topic),
+        Topic::Any => harmful_opinion(outcome, history, authority).unwrap_or(topic),
         _ => topic,
     };
     let (number, kind) = topic.find_incident(outcome, run)?;
@@ -181,20 +182,28 @@ fn diagnose(
     }
 }
 
-/// Repeats the run of an incident in a changed scenario. `None` if the run was stopped.
+/// Repeats the run of an incident in a changed scenario. `None` if the run was stopped, or would
+/// prove nothing.
 fn repeat(incident: Incident<'_>, mut changed: Scenario, control: &RunControl) -> Option<Outcome> {
     let Incident { scenario, run, kind, .. } = incident;
 
-    // However long the run is, it can end with the incident. But a change could just delay the
-    // harm, so simulate one more timeout.
-    let end_of_incident = match kind {
-        IncidentKind::WrongOpinion(opinion) => {
-            opinion.end.just_after().since_start().min(scenario.duration)
+    // The run can end with the incident. But a change could just delay the harm, even beyond the
+    // end of the run, so simulate one more timeout.
+    if let IncidentKind::WrongOpinion(opinion) = kind {
+        let end_of_incident = opinion.end.just_after().since_start().min(scenario.duration);
+        let timeout = Span::from_seconds(changed.time_scale().longest_timeout);
+        changed.duration = end_of_incident + timeout;
+
+        // It is no cure if the first leader is only elected after the incident.
+        let is_longer =
+            changed.time_scale().longest_timeout > scenario.time_scale().longest_timeout;
+        if scenario.topology_properties().elects_leader
+            && is_longer
+            && timeout > opinion.start.since_start()
+        {
+            return None;
         }
-        IncidentKind::Crash(_) => scenario.duration,
-    };
-    let timeout = Span::from_seconds(changed.time_scale().longest_timeout);
-    changed.duration = changed.duration.min(end_of_incident + timeout);
+    }
     Some(run_in_detail(&changed, run, None, control)?.outcome)
 }
 
@@ -290,14 +299,21 @@ fn opinion_behind_false_positive(outcome: &Outcome) -> Option<(usize, &WrongOpin
         .min_by_key(|(_, one)| one.start)
 }
 
-/// Most wrong opinions of single nodes do no harm, unlike one that the majority shared. The longest
-/// is taken, because a short one may only have coincided with the verdict.
-fn longest_shared_opinion(outcome: &Outcome, history: Option<&History>) -> Option<Topic> {
+/// A wrong opinion on which the cluster has acted. Most others do no harm.
+fn harmful_opinion(
+    outcome: &Outcome,
+    history: Option<&History>,
+    authority: Authority,
+) -> Option<Topic> {
     let history = history?;
-    let shared = outcome.wrong_opinions.iter().zip(1..).filter(|(opinion, _)| {
+    let mut harmful = outcome.wrong_opinions.iter().zip(1..).filter(|(opinion, _)| {
         opinion.cause != Cause::ReportedByOther && opinion.was_acted_on(history)
     });
-    let (_, number) = shared.max_by_key(|(opinion, _)| opinion.end - opinion.start)?;
+    let (_, number) = match authority {
+        // A short opinion may only have coincided with the verdict of the majority.
+        Authority::Majority => harmful.max_by_key(|(opinion, _)| opinion.end - opinion.start)?,
+        _ => harmful.next()?,
+    };
     Some(Topic::WrongOpinion(number))
 }
 

@@ -26,7 +26,7 @@ fn csv(scenario: &str, command: &str) -> CsvTable {
 fn words_for(outcome: &str) -> Option<&'static str> {
     match outcome {
         "unnoticed" => Some("back before the cluster notice"),
-        "unobserved" => Some("because no observer is alive"),
+        "unobserved" => Some("because too few observers are alive"),
         "pending" => Some("the run end"),
         _ => None,
     }

@@ -93,6 +93,9 @@ pub enum Event {
         node: NodeId,
         /// Its new role.
         role: ElectionRole,
+        /// Whether it becomes leader of a term that is already over, and so replaces nobody.
+        #[serde(rename = "outdated", skip_serializing_if = "std::ops::Not::not")]
+        is_outdated: bool,
     },
 }
 

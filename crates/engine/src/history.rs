@@ -39,7 +39,7 @@ pub enum Status {
     Starting,
     /// The cluster has marked it down.
     MarkedDown,
-    /// It considers itself the leader.
+    /// It has taken over as the leader, and has not stepped down.
     Leading,
 }
 
@@ -212,6 +212,9 @@ impl History {
             if !statuses.contains(&old) {
                 history.end(old, now);
             }
+        }
+        if change.after.is_down() {
+            history.end(Status::Leading, now);
         }
         for status in statuses {
             history.begin(status, now);

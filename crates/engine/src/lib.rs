@@ -13,15 +13,18 @@
 //! - [`protocol`]: what those four provide, and what a topology sees. Begin here: it uses no other
 //!   part of the engine.
 //! - [`simulation`]: the event loop, timers, the effects of faults, and the fast path.
+//! - [`truth`]: the condition of each node.
 //! - [`network`]: whether and when a message arrives.
 //! - [`monitoring`]: what observers believe.
-//! - [`outcome`]: whether they are right.
+//! - `verdicts`: which nodes the cluster has marked down.
+//! - [`outcome`]: whether opinions and verdicts are right.
 //!
 //! A run has one thread. Simulating nodes in parallel would need them to agree on the time after
 //! every latency, and the order of events would be hard to keep. Many runs are needed anyway, so
 //! `hbsim-sim` gives each core its own.
 
 pub mod clients;
+mod consequences;
 pub mod control;
 pub mod detectors;
 pub mod event_log;
@@ -40,7 +43,9 @@ pub mod simulation;
 mod start;
 pub mod topologies;
 pub mod truth;
+mod verdicts;
 
+pub use consequences::BYTES_PER_SCORED_NODE;
 pub use start::{footprint_of, simulate};
 
 /// Increases with every change that can change results.

@@ -22,8 +22,8 @@
 //! just after 4 s. That one suspects the subject.
 //!
 //! A *pair* is an observer and a *subject*, the node that it watches. The pair's *slot* is its
-//! index in the vectors of this module. Every opinion goes to the *scorer*, which compares it with
-//! the truth.
+//! index in the vectors of this module. Every opinion goes on to `consequences`, where it can
+//! lead to a verdict, and is compared with the truth.
 //!
 //! # How an opinion changes
 //!
@@ -65,7 +65,7 @@ use hbsim_base::units::{Span, Time};
 
 use super::event_log::{Event, Silence};
 use super::node_order::{IndexPair, NodeIndex, NodeOrder};
-use super::outcome::{Scorer, SilenceEvidence};
+use super::outcome::{ScoreOptions, SilenceEvidence};
 use super::protocol::prefetch::prefetch;
 use super::protocol::{
     Detector, HeartbeatArrival, MissedReply, NodeId, Opinion, Properties, RandomStreams,
@@ -143,7 +143,7 @@ impl<D: Detector> FailureDetector<D> {
         channel_count: u8,
         required_channels: u32,
         random_streams: RandomStreams,
-        scorer: Scorer,
+        score_options: ScoreOptions,
     ) -> FailureDetector<D> {
         let cluster = facts.node_order.cluster();
         let watched_pairs = WatchedPairs::new(facts.node_order.clone(), &properties.watches);
@@ -166,7 +166,7 @@ impl<D: Detector> FailureDetector<D> {
                 pair_count,
                 facts,
                 random_streams,
-                scorer,
+                score_options,
             ),
             recovery_progress: vec![NOT_RECOVERING; recovery_count],
             channels: Channels::new(&policy.detector, channel_count, required_channels, pair_count),
@@ -187,7 +187,6 @@ impl<D: Detector> FailureDetector<D> {
         let slot =
             self.watched_pairs.slot_or_insert(pair, |slot| self.subjects[slot].is_watched)?;
         let ids = pair.ids(&self.node_order);
-        self.observers.scorer.reset_opinion(ids, now);
         self.observers.facts.log(now, Event::WatchingStarted(ids));
 
         let before = self.subjects[slot].opinion_if_watched();
@@ -198,9 +197,7 @@ impl<D: Detector> FailureDetector<D> {
             channels.start(&self.observers.policy.detector, slot, now);
         }
 
-        if before.is_none() {
-            self.observers.scorer.watching_started(ids.subject, now);
-        }
+        self.observers.consequences.watching_changed(ids, before.is_some(), true, now);
         self.reset_recovery(slot);
         self.schedule_check(pair, slot, now)
     }
@@ -211,15 +208,12 @@ impl<D: Detector> FailureDetector<D> {
             return;
         };
         let ids = pair.ids(&self.node_order);
-        self.observers.scorer.reset_opinion(ids, now);
         self.observers.facts.log(now, Event::WatchingEnded(ids));
 
         let before = self.subjects[slot].opinion_if_watched();
         self.observers.update_rate_limit(ids, before, None);
         self.observers.schedule_verdicts(pair.observer, now);
-        if before.is_some() {
-            self.observers.scorer.watching_ended(ids.subject, now);
-        }
+        self.observers.consequences.watching_changed(ids, before.is_some(), false, now);
         self.subjects[slot] = WatchedSubject::unwatched(&self.observers.policy.detector);
     }
 
@@ -668,12 +662,12 @@ impl<D: Detector> FailureDetector<D> {
             }
             SuspicionReason::ReportedByOther => SilenceEvidence::reported_by_other(),
         };
-        let scorer = &mut self.observers.scorer;
+        let consequences = &mut self.observers.consequences;
         let pair = pair.ids(&self.node_order);
         if opinion == Opinion::Dead {
-            scorer.declare(pair, now, &evidence);
+            consequences.consider_dead(pair, &evidence, now);
         } else {
-            scorer.suspect(pair, now, &evidence);
+            consequences.scorer.suspected(pair, &evidence, now);
         }
     }
 
@@ -685,22 +679,32 @@ impl<D: Detector> FailureDetector<D> {
 
     /// A node has a new condition.
     pub(crate) fn condition_changed(&mut self, change: Change, now: Time) {
+        if change.is_only_about_pauses() {
+            return self.observers.consequences.condition_changed(change, &[], now);
+        }
+
         let node_index = self.node_order.index_of(change.node);
+        let mut watched = Vec::new();
+        for (slot, subject) in self.watched_pairs.slots_of(node_index) {
+            if self.subjects[slot].is_watched {
+                watched.push(self.node_order.node_at(subject));
+            }
+        }
+        self.observers.consequences.condition_changed(change, &watched, now);
+
         if change.begins(Condition::is_down) {
-            self.observer_crashed(node_index, now);
+            self.observer_crashed(node_index);
         }
         if self.node_order.is_member(node_index) {
             self.observers.rejoins.condition_changed(node_index, change, now);
         }
     }
 
-    /// An observer has crashed. It checks nothing any more; its last opinions remain.
-    pub(crate) fn observer_crashed(&mut self, observer: NodeIndex, now: Time) {
-        for (slot, subject) in self.watched_pairs.slots_of(observer) {
+    /// An observer has crashed, and checks nothing any more.
+    fn observer_crashed(&mut self, observer: NodeIndex) {
+        for (slot, _) in self.watched_pairs.slots_of(observer) {
             self.subjects[slot].cancel_check();
-            if std::mem::take(&mut self.subjects[slot].is_watched) {
-                self.observers.scorer.watching_ended(self.node_order.node_at(subject), now);
-            }
+            self.subjects[slot].is_watched = false;
         }
 
         self.tables.cancel_checks(observer);

@@ -43,7 +43,7 @@ pub use latency::Latency;
 pub(crate) use latency::Sampler;
 pub(crate) use node_map::NodeMap;
 pub(crate) use observers::ObserverGroup;
-pub use observers::{Authority, Watches};
+pub use observers::{Authority, NeededToDecide, Watches};
 pub use opinion::Opinion;
 pub(crate) use opinion::SuspicionReason;
 pub(crate) use payloads::PayloadId;

@@ -344,8 +344,9 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     #[inline]
     fn notify_observers(&mut self) {
         let has_news = |detector: &FailureDetector<D>| {
+            let marked_down = &detector.observers.consequences.newly_marked_down;
             !detector.observers.notifications.is_empty()
-                || detector.observers.scorer.restarts.has_new_verdicts()
+                || marked_down.as_ref().is_some_and(|nodes| !nodes.is_empty())
         };
         if self.state.optimizations.can_have_notifications
             && self.state.detectors.iter().any(has_news)
@@ -370,6 +371,11 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                     self.act(node_index, |topology, node, context| {
                         topology.on_opinion(node, context, subject, opinion)
                     });
+                }
+                Notification::StartTimedOut(node) => {
+                    if let Some(restarts) = &mut self.restarts {
+                        restarts.start_timed_out(&mut self.state, node);
+                    }
                 }
                 Notification::DeclareDeaths { observer, time } => {
                     let detector_id = self.state.detectors[detector_index].id;

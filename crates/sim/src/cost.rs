@@ -10,9 +10,10 @@ mod detector;
 mod tests;
 
 use hbsim_base::units::{Span, format_bytes};
+use hbsim_engine::BYTES_PER_SCORED_NODE;
 use hbsim_engine::latencies::LatencyDistribution;
 use hbsim_engine::metrics::RunRecord;
-use hbsim_engine::outcome::{CrashRecord, Scorer};
+use hbsim_engine::outcome::CrashRecord;
 use hbsim_engine::protocol::{FollowedMembers, Latency};
 use hbsim_engine::topologies::Cost;
 
@@ -104,7 +105,7 @@ impl RunCost {
         let footprint = footprint_of(scenario);
         let of_detector = detector_cost(scenario);
         // The footprint of a node includes the scorer's part, but `of_detector` counts that.
-        let node_state = nodes * (footprint.node - Scorer::BYTES_PER_NODE) as f64;
+        let node_state = nodes * (footprint.node - BYTES_PER_SCORED_NODE) as f64;
         let periodic_timers = members * footprint.periodic_timer as f64;
         let topology_state = members * per_member.bytes;
         let payloads_in_flight = in_flight * per_member.payload_bytes * QUEUE_SLACK;

@@ -67,6 +67,7 @@ fn run_with_detections(detection_s: impl IntoIterator<Item = u64>) -> RunRecord 
             restarted: None,
             already_declared: false,
             was_unobserved: false,
+            decidable_again: None,
             first_detected: declared,
             majority_detected: declared,
             all_detected: declared,

@@ -170,7 +170,8 @@ fn split_brain_fact(report: &RunReport<'_>) -> Option<String> {
 }
 
 fn unmonitored_fact(report: &RunReport<'_>) -> Option<String> {
-    Some(per_run_if_any(report, Metric::Unmonitored)? + " node-seconds per run without an observer")
+    let seconds = per_run_if_any(report, Metric::Unmonitored)?;
+    Some(format!("{seconds} node-seconds per run in which nobody can decide"))
 }
 
 fn overload_fact(report: &RunReport<'_>) -> Option<String> {

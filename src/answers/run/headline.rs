@@ -28,7 +28,7 @@ pub(super) fn answer(report: &RunReport<'_>) -> String {
     let others = [
         // What else went wrong. Unlike a `Finding`, it is only told of a single scenario.
         killed_sentence(report),
-        unwatched_sentence(report),
+        unmonitored_sentence(report),
         no_majority_sentence(report),
         split_brain_sentence(report),
         silent_region_sentence(report),
@@ -74,13 +74,9 @@ fn percent_if_most_of_node_time(report: &RunReport<'_>, metric: Metric) -> Optio
     (share > 0.5).then(|| percent(share))
 }
 
-fn unwatched_sentence(report: &RunReport<'_>) -> Option<String> {
-    // Only the holder of a lease is watched.
-    if report.scenario.topology_properties().elects_leader {
-        return None;
-    }
+fn unmonitored_sentence(report: &RunReport<'_>) -> Option<String> {
     let share = percent_if_most_of_node_time(report, Metric::Unmonitored)?;
-    Some(format!("Nobody watches the nodes for {share} of the time."))
+    Some(format!("Nobody can declare a node dead for {share} of the time."))
 }
 
 fn killed_sentence(report: &RunReport<'_>) -> Option<String> {

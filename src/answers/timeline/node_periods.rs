@@ -30,8 +30,8 @@ pub(crate) struct NodePeriods<'a> {
     pub faults: Vec<NodeState>,
     /// The periods in which a node was the leader.
     pub terms: Vec<NodeState>,
-    /// Where the verdicts are looked up if the majority decides.
-    majority_history: Option<History>,
+    /// Says when nodes were marked down.
+    history: Option<History>,
     /// The end of the recorded events.
     pub end: Time,
 }
@@ -93,7 +93,7 @@ impl<'a> NodePeriods<'a> {
                         faults.push(NodeState { node, from, until, condition, note, by_action });
                     }
                 }
-                &Event::ElectionRoleChanged { node, role: ElectionRole::Leader } => {
+                &Event::ElectionRoleChanged { node, role: ElectionRole::Leader, .. } => {
                     terms.push(NodeState {
                         node,
                         from,
@@ -107,20 +107,18 @@ impl<'a> NodePeriods<'a> {
             }
         }
 
-        NodePeriods { scenario, all: periods, faults, terms, majority_history: None, end }
+        NodePeriods { scenario, all: periods, faults, terms, history: None, end }
     }
 
-    /// If the majority decides, takes its verdicts from the history of the run. No single node
-    /// knows these verdicts, so they are not among the events.
-    pub(crate) fn with_majority_verdicts(mut self, history: Option<History>) -> Self {
-        if self.scenario.topology_properties().authority == Authority::Majority {
-            self.majority_history = history;
-        }
-        self
+    /// Takes the verdicts from the history of the run. The events only have what single nodes say,
+    /// and no node knows the verdict of a majority, or that its own has ceased to count.
+    pub(crate) fn with_verdicts(self, history: Option<History>) -> Self {
+        NodePeriods { history, ..self }
     }
 
     pub(super) fn has_majority_verdicts(&self) -> bool {
-        self.majority_history.is_some()
+        self.history.is_some()
+            && self.scenario.topology_properties().authority == Authority::Majority
     }
 
     /// The faults and terms of a node that overlap the window, ordered by their start.
@@ -169,19 +167,25 @@ impl<'a> NodePeriods<'a> {
             return verdicts;
         }
 
-        if let Some(history) = &self.majority_history {
-            for period in history.marked_down(node) {
+        let marked_down = match &self.history {
+            Some(history) => history.marked_down(node).cloned().collect(),
+            None => vec![Time::ZERO..self.end],
+        };
+        if self.has_majority_verdicts() {
+            for period in &marked_down {
                 let time = in_seconds(period.start, period.end.min(self.end));
                 verdicts.push(Distrust { observer: MAJORITY.to_owned(), time, is_dead: true });
             }
         }
-        for period in &self.all {
-            if let Event::DeclaredDead(pair) = period.event
+        // A vote only counts while the node is marked down. That of a replaced leader never does.
+        for vote in &self.all {
+            if let Event::DeclaredDead(pair) = vote.event
                 && pair.subject == node
+                && let Some(verdict) = marked_down.iter().find(|period| period.contains(&vote.from))
             {
                 verdicts.push(Distrust {
                     observer: self.scenario.node_name(pair.observer),
-                    time: in_seconds(period.from, period.until),
+                    time: in_seconds(vote.from, vote.until.min(verdict.end)),
                     is_dead: true,
                 });
             }

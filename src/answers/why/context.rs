@@ -64,6 +64,8 @@ pub(super) struct IncidentContext<'a> {
     /// How long faults, opinions and so on lasted; until [`Time::NEVER`] if their end is not
     /// recorded.
     pub periods: Vec<Period>,
+    /// The other nodes that were down when the events end, and since when.
+    pub down: Vec<(NodeId, Time)>,
     /// When the observer suspected the subject before it declared it dead.
     pub suspected: Option<Time>,
     /// The silence that led to the suspicion.
@@ -108,6 +110,15 @@ impl<'a> IncidentContext<'a> {
         };
         let events = log.all().filter(|logged| is_relevant(&logged.event)).cloned().collect();
         let mut periods = log.periods(Time::NEVER);
+        let mut down = Vec::new();
+        for period in periods.iter().filter(|period| period.until >= end) {
+            if let Event::FaultStarted(ActiveFault { node: Some(node), effect, .. }) = &period.event
+                && effect.ends_process()
+                && *node != subject
+            {
+                down.push((*node, period.from));
+            }
+        }
         periods.retain(|period| is_relevant(&period.event));
         let mut context = IncidentContext {
             scenario,
@@ -115,6 +126,7 @@ impl<'a> IncidentContext<'a> {
             subject,
             events,
             periods,
+            down,
             suspected: None,
             silence: None,
         };

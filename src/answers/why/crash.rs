@@ -21,7 +21,7 @@ use hbsim_sim::results::{CrashOutcome, CrashRecord};
 use hbsim_sim::scenario::Timeout;
 
 use super::{Incident, IncidentContext, IncidentReport, format_duration, format_time};
-use crate::answers::findings::NO_LIVING_OBSERVER;
+use crate::answers::findings::NOBODY_CAN_DECIDE;
 
 /// Creates the report of a crash.
 pub(super) fn explain_crash(
@@ -169,15 +169,7 @@ impl Detection<'_> {
         let CrashRecord { at: crashed, majority_detected, all_detected, .. } = *self.crash;
         let context = self.context;
 
-        // A detection may have to wait until the node counts as alive, and is watched.
-        let withdraws_verdict = |event: &Event| matches!(event, Event::DeclaredAlive(_));
-        if let Some(withdrawn) = self.time_of_last(declared, withdraws_verdict) {
-            self.add(
-                withdrawn,
-                "until an earlier verdict was withdrawn",
-                "Most of it passed before an earlier verdict was withdrawn.",
-            );
-        }
+        // A detection may have to wait until the node is watched.
         let starts_watching = |event: &Event| context.starts_watching(event);
         if let Some(started) = self.time_of_last(first_detected, starts_watching) {
             let name = format!("until {} started to watch it", self.observer_name());
@@ -196,6 +188,10 @@ impl Detection<'_> {
         }
 
         // Finally, the cluster comes to its verdict, and the other observers follow.
+        if let Some(decidable) = self.crash.decidable_again {
+            let name = "until enough observers were alive to decide";
+            self.add(decidable, name, "Most of it passed while nobody could decide.");
+        }
         let dissemination = "Most of it was the dissemination. Faster messages, or messages to \
             more nodes, would help.";
         let advice = match context.scenario.topology_properties().authority {
@@ -371,8 +367,10 @@ fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String
             );
         }
         CrashOutcome::Unobserved => {
-            let cause = crashed_observer_text(crash, context).unwrap_or_default();
-            return format!("It is not detected, because {NO_LIVING_OBSERVER}.{cause}");
+            let cause = lost_deciders_text(context)
+                .or_else(|| crashed_observer_text(crash, context))
+                .unwrap_or_default();
+            return format!("It is not detected, because {NOBODY_CAN_DECIDE}.{cause}");
         }
         CrashOutcome::Unnoticed => format!("{subject} was back before the cluster noticed."),
         CrashOutcome::Pending => "The run ended before the cluster noticed.".to_owned(),
@@ -392,6 +390,40 @@ fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String
     } else {
         reason
     }
+}
+
+/// Names a lost quorum, or the crash of the one machine that decides. `None` if neither is the case.
+fn lost_deciders_text(context: &IncidentContext<'_>) -> Option<String> {
+    /// More names would not be read.
+    const MAX_NAMES: usize = 3;
+
+    let cluster = context.scenario.cluster();
+    let needed = context.scenario.topology_properties().needed_to_decide;
+    let (quorum, role) = match needed.of_role {
+        Some(of_role) => of_role,
+        None if needed.observers == 1 => return None,
+        None if cluster.monitors > 0 => (needed.observers, NodeRole::Monitor),
+        None => return Some(format!(" A verdict needs a quorum of {}.", needed.observers)),
+    };
+    let down = Vec::from_iter(context.down.iter().filter(|(node, _)| cluster.role(*node) == role));
+    let others = cluster.nodes_with_role(role).filter(|node| *node != context.subject).count();
+    if down.is_empty() || others - down.len() >= quorum as usize {
+        return None;
+    }
+
+    let mut crashes = Vec::new();
+    for (node, since) in down.into_iter().take(MAX_NAMES) {
+        crashes.push(format!(
+            "{} has been down since {}",
+            context.name(*node),
+            format_time(*since)
+        ));
+    }
+    let crashes = crashes.join(", and ");
+    if quorum == 1 {
+        return Some(format!(" Nobody is left to decide for the cluster: {crashes}."));
+    }
+    Some(format!(" The quorum of {quorum} is lost: {crashes}."))
 }
 
 /// Says when the observer crashed, and what would help. `None` if it did not crash, or was back

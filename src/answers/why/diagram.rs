@@ -91,7 +91,7 @@ impl Diagram<'_> {
         let whole_run = TimeRange { from: Time::ZERO, until: Time::ZERO + scenario.duration };
         let shown = BTreeSet::from_iter(nodes.clone());
         let periods = NodePeriods::new(scenario, self.event_log, &shown, whole_run)
-            .with_majority_verdicts(self.history.cloned());
+            .with_verdicts(self.history.cloned());
         let has_lane = |name: &str| nodes.iter().any(|node| scenario.node_name(*node) == name);
 
         let subject = nodes[nodes.len() - 1];

@@ -69,7 +69,7 @@ impl EventDescriber<'_> {
             Event::ActionQueued(node) => {
                 ("delayed action", by_node(node, "cannot send yet, because requests come first"))
             }
-            Event::ElectionRoleChanged { node, role } => {
+            Event::ElectionRoleChanged { node, role, .. } => {
                 ("change of role", by_node(node, role_text(*role)))
             }
 

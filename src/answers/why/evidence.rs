@@ -282,7 +282,7 @@ impl<'a> Evidence<'a> {
                 }
                 Some(fault_text(self.scenario, fault, event, self.links_of(fault)))
             }
-            Event::ElectionRoleChanged { node, role } if partners.contains(&node) => {
+            Event::ElectionRoleChanged { node, role, .. } if partners.contains(&node) => {
                 Some(format!("{} {}", name(node), role_text(role)))
             }
             // The error already quotes what the program printed when it failed.

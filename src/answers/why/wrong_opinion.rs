@@ -88,6 +88,7 @@ pub(super) fn explain_wrong_opinion(
 
     let ending = match ending {
         WrongOpinionEnd::Corrected => format!("Then {observer} trusted {subject} again."),
+        WrongOpinionEnd::Forgotten => format!("Then {observer} stopped watching {subject}."),
         WrongOpinionEnd::SubjectCrashed if context.subject_is_killed(end) => {
             format!("Then an action killed {subject}.")
         }
@@ -225,6 +226,9 @@ impl Investigation<'_> {
         if context.subject_is_killed(self.opinion.end) {
             return format!("{subject} was killed after {silent_for} of silence.");
         }
+        if self.opinion.ending == WrongOpinionEnd::RunEnded {
+            return format!("{subject} was still silent after {silent_for}, when the run ended.");
+        }
         format!(
             "No heartbeat from {subject} arrived while {observer} considered it dead, so only a \
              timeout of more than {silent_for} would have prevented it."
@@ -233,15 +237,7 @@ impl Investigation<'_> {
 
     /// Whether the cluster has acted on the wrong opinion.
     fn is_false_positive(&self) -> bool {
-        let Self { context, opinion, .. } = self;
-        let is_overlapping_verdict = |period: &Period| {
-            matches!(period.event, Event::DeclaredDead(_))
-                && period.from <= opinion.end
-                && opinion.start <= period.until
-        };
-        context.scenario.topology_properties().authority == Authority::FirstObserver
-            || context.periods.iter().any(is_overlapping_verdict)
-            || self.incident.history.is_some_and(|history| opinion.was_acted_on(history))
+        self.incident.history.is_none_or(|history| self.opinion.was_acted_on(history))
     }
 
     /// Says who told the observer, and where the wrong opinion began.

@@ -185,7 +185,7 @@ fn digests(scenario: &str, arguments: &[&str]) -> Vec<String> {
 fn set_and_both_kinds_of_sweep_read_a_key_and_its_values_alike() {
     let preset = &ScenarioInput::built_in("zookeeper-session").expect("a preset").text[..];
     for (scenario, (fixed_key, fixed_value), key, values) in [
-        (SMALL, ("topology.interval", "'2s'"), "groups", ["['n1','m0']", "['n2','n3']"]),
+        (SMALL, ("topology.interval", "'2s'"), "groups", ["['n1','m0']", "['n2','m0']"]),
         (SMALL, ("seed", "2"), "latency", ["'100ms'", "{kind='exponential',mean='1s'}"]),
         (SMALL, ("seed", "2"), "timeout", ["'max(2s, interval)'", "'4s'"]),
         (SMALL, ("seed", "2"), "detector", ["'phi'", "{kind='misses',misses=2}"]),

@@ -42,6 +42,7 @@ pages! {
     help,
     mechanisms,
     options,
+    overlapping_faults,
     presets,
     protocols,
     run,

@@ -50,7 +50,8 @@ pub fn for_each_past_failure<T: Send>(check: impl Fn(&Generated) -> T + Sync) ->
 
     let results = on_all_cores(names, |name| {
         let file = folder.join(format!("{name}.toml"));
-        catch_unwind(AssertUnwindSafe(|| check(&Generated::from_file(&file)))).map_err(|_| file)
+        catch_unwind(AssertUnwindSafe(|| check(&Generated::from_file(&file))))
+            .map_err(|_| file.display().to_string())
     });
     results.unwrap_or_else(|files| panic!("these fail again, for the reasons above:\n{files}"))
 }
@@ -70,7 +71,7 @@ pub fn for_each_seed<T: Send>(
         // It is written first, because a run that never ends reports nothing.
         let file = write_scenario(&generated);
         let Ok(result) = catch_unwind(AssertUnwindSafe(|| check(&generated))) else {
-            return Err(file);
+            return Err(file.display().to_string());
         };
         fs::remove_file(&file).expect("the file can be removed");
         Ok(result)
@@ -89,10 +90,10 @@ fn calling_module() -> String {
     file.file_stem().expect("a name").to_string_lossy().into_owned()
 }
 
-/// Returns the results in the order of the cases, or a line for the file of each case that fails.
-fn on_all_cores<Case: Send, T: Send>(
+/// Returns the results in the order of the cases, or a line for each case that fails.
+pub fn on_all_cores<Case: Send, T: Send>(
     cases: Vec<Case>,
-    check: impl Fn(Case) -> Result<T, PathBuf> + Sync,
+    check: impl Fn(Case) -> Result<T, String> + Sync,
 ) -> Result<Vec<T>, String> {
     let cases = Mutex::new(cases.into_iter().enumerate());
     let next = || cases.lock().expect("taking a case cannot panic").next();
@@ -109,7 +110,7 @@ fn on_all_cores<Case: Send, T: Send>(
     for outcome in outcomes.into_inner().expect("panics are caught").into_values() {
         match outcome {
             Ok(result) => results.push(result),
-            Err(file) => failures += &format!("{}\n", file.display()),
+            Err(line) => failures += &format!("{line}\n"),
         }
     }
     if failures.is_empty() { Ok(results) } else { Err(failures) }

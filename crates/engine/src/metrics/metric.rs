@@ -153,9 +153,8 @@ metrics! {
         Definition::from(Sum(|run| run.outcome.false_downtime_nanos as f64 / NANOS_PER_S))
             .allowing_for(|bursts| bursts.false_downtime_s),
     Flaps "flaps" => RareCount(|run| run.outcome.flaps),
-    // Without a leader, no member is monitored. `leaderless_s` already counts this time.
     Unmonitored "unmonitored_s" => Sum(RunRecord::unmonitored_s)
-        .only_if(|run| run.outcome.unmonitored_nanos.is_some() && run.outcome.leadership.is_none()),
+        .only_if(|run| run.outcome.unmonitored_nanos.is_some()),
     SilentRegions "silent_regions" => RareCount(|run| run.silent_regions().count)
         .only_if(|run| run.outcome.silent_regions.is_some()),
     SilenceNoticedMean "silence_noticed_s_mean" =>

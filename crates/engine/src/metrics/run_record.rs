@@ -194,7 +194,7 @@ impl RunRecord {
         self.outcome.split_brain_nanos.unwrap_or(0) as f64 / NANOS_PER_S
     }
 
-    /// Node-seconds in which no observer that was up monitored a member.
+    /// Node-seconds in which nobody could decide about a member.
     pub fn unmonitored_s(&self) -> f64 {
         self.outcome.unmonitored_nanos.unwrap_or(0) as f64 / NANOS_PER_S
     }
@@ -249,7 +249,7 @@ impl RunRecord {
         self.outcome.node_nanos as f64 / NANOS_PER_S
     }
 
-    /// The part of [`RunRecord::node_s`] in which an observer watched the member.
+    /// The part of [`RunRecord::node_s`] in which the cluster could decide about the member.
     pub fn watched_node_s(&self) -> f64 {
         self.outcome.node_nanos.saturating_sub(self.outcome.unwatched_node_nanos) as f64
             / NANOS_PER_S

@@ -210,6 +210,7 @@ fn the_mean_for_all_observers_is_that_of_the_last_detections() {
             restarted: None,
             already_declared: false,
             was_unobserved: false,
+            decidable_again: None,
             first_detected: first,
             majority_detected: None,
             all_detected: all,
@@ -272,5 +273,4 @@ fn the_time_without_a_leader_is_reported_once() {
     let values = ["leaderless_s", "two_leaders_s", "elections", "unnecessary_elections"]
         .map(|name| estimate_of(&[run.clone()], name).map(|estimate| estimate.value));
     assert_eq!(values, [Some(3.0), Some(1.0), Some(2.0), Some(1.0)]);
-    assert_eq!(estimate_of(&[run], "unmonitored_s"), None);
 }

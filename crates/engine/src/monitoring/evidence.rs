@@ -25,7 +25,7 @@ pub(crate) fn message_missing(
     reason: MissingReason,
     sent: Time,
 ) {
-    if let Some(recent_faults) = &mut detector.observers.scorer.recent_faults {
+    if let Some(recent_faults) = &mut detector.observers.consequences.scorer.causes.recent_faults {
         let [sender, receiver] = [from, to].map(|node| detector.node_order.node_at(node));
         match reason {
             MissingReason::Lost => recent_faults.message_lost([sender, receiver], sent),
@@ -34,7 +34,7 @@ pub(crate) fn message_missing(
             MissingReason::ReceiverPaused | MissingReason::Blocked => (),
         }
     }
-    if !detector.observers.scorer.wants_evidence() {
+    if !detector.observers.consequences.scorer.wants_evidence() {
         return;
     }
 
@@ -64,7 +64,7 @@ pub(crate) fn action_delayed(
     node: NodeIndex,
     due: Time,
 ) {
-    if observers.scorer.wants_evidence() {
+    if observers.consequences.scorer.wants_evidence() {
         observers.missing_messages.action_delayed(node, due);
     }
 }
@@ -75,7 +75,7 @@ pub(crate) fn action_queued(
     node: NodeIndex,
     due: Time,
 ) {
-    if let Some(recent_faults) = &mut observers.scorer.recent_faults {
+    if let Some(recent_faults) = &mut observers.consequences.scorer.causes.recent_faults {
         recent_faults.message_queued(node_order.node_at(node), due);
     }
     observers.missing_messages.action_queued(node, due);

@@ -4,7 +4,7 @@
 //! *slot*. In gossip, each observer has one *table* of all its subjects instead.
 //!
 //! Both decide by themselves when an opinion changes, and then report that here. For example, when
-//! an observer declares a subject dead, `report_death` tells the scorer, the event log, and the
+//! an observer declares a subject dead, `report_death` tells the verdicts, the event log, and the
 //! topology if that reacts to opinions.
 //!
 //! With a rate limit, a death goes to `enqueue_death` first. A [`Notification`] then asks the event
@@ -19,9 +19,10 @@ use super::pause_guard::PauseGuards;
 use super::policy::{HeartbeatTimestamp, MonitoringPolicy};
 use super::rate_limit::VerdictQueue;
 use super::rejoins::Rejoins;
+use crate::consequences::Consequences;
 use crate::event_log::{Event, OpinionChange, Silence};
 use crate::node_order::{IndexPair, NodeIndex};
-use crate::outcome::{Scorer, SilenceEvidence};
+use crate::outcome::{ScoreOptions, SilenceEvidence};
 use crate::protocol::rng::RandomSource;
 use crate::protocol::{
     Cluster, Detector, NodeId, Opinion, Pair, Properties, RandomPurpose, RandomStreams,
@@ -35,8 +36,10 @@ pub(crate) struct Observers<D: Detector> {
     pub(super) cluster: Cluster,
     /// Shared with the event loop and the other detectors.
     pub(super) facts: RunFacts,
-    /// Compares the opinions with the truth.
-    pub scorer: Scorer,
+    /// The verdicts, and those who listen.
+    pub consequences: Consequences,
+    /// See [`Properties::time_to_spread`].
+    time_to_spread: Span,
     /// What the simulation must do next.
     pub notifications: Vec<Notification>,
     /// Whether the topology reacts to opinions, so that observers must be notified of them.
@@ -60,6 +63,8 @@ pub(crate) enum Notification {
     OpinionChanged(Pair, Opinion),
     /// Call `FailureDetector::declare_deaths` at a given time.
     DeclareDeaths { observer: NodeIndex, time: Time },
+    /// An observer has waited in vain for this node to start.
+    StartTimedOut(NodeId),
 }
 
 impl<D: Detector> Observers<D> {
@@ -69,7 +74,7 @@ impl<D: Detector> Observers<D> {
         pair_count: usize,
         facts: RunFacts,
         random_streams: RandomStreams,
-        scorer: Scorer,
+        score_options: ScoreOptions,
     ) -> Observers<D> {
         let cluster = facts.node_order.cluster();
         let verdict = &policy.verdict;
@@ -77,8 +82,9 @@ impl<D: Detector> Observers<D> {
         Observers {
             policy: policy.clone(),
             cluster,
+            consequences: Consequences::new(&facts, properties, score_options),
             facts,
-            scorer,
+            time_to_spread: properties.time_to_spread(cluster),
             notifications: Vec::new(),
             notifies_observers: properties.reacts_to_opinions,
             confirmation_jitter: random_streams.of(RandomPurpose::Confirmation),
@@ -93,6 +99,11 @@ impl<D: Detector> Observers<D> {
                 pair_count,
             ),
         }
+    }
+
+    /// News from this time on may not have reached most members yet.
+    pub(super) fn spreading_since(&self, now: Time) -> Time {
+        Time::from_nanos(now.nanos().saturating_sub(self.time_to_spread.nanos()))
     }
 
     /// How many members have an entry in the gossip tables.
@@ -137,8 +148,8 @@ impl<D: Detector> Observers<D> {
     }
 
     /// Whether all subjects of a message can be handled at once. That requires that a missed
-    /// deadline means "dead" at once, that one heartbeat restores trust, and that only the scorer
-    /// needs to know.
+    /// deadline means "dead" at once, that one heartbeat restores trust, and that only the
+    /// verdicts and the scorer need to know.
     #[inline]
     pub(super) fn can_report_in_bulk(&self) -> bool {
         self.policy.verdict.longest_confirmation() == Span::ZERO
@@ -152,7 +163,7 @@ impl<D: Detector> Observers<D> {
     /// silent.
     #[inline]
     pub(super) fn wants_silences(&self) -> bool {
-        self.scorer.wants_evidence() || self.facts.records_events()
+        self.consequences.scorer.wants_evidence() || self.facts.records_events()
     }
 
     /// An observer suspects a subject that it has trusted. Only the event log needs the `silence`
@@ -166,7 +177,7 @@ impl<D: Detector> Observers<D> {
         now: Time,
     ) {
         self.update_rate_limit(pair, Some(Opinion::Trusted), Some(Opinion::Suspected));
-        self.scorer.suspect(pair, now, evidence);
+        self.consequences.scorer.suspected(pair, evidence, now);
         if self.facts.records_events() {
             let change = self.opinion_change(pair, Opinion::Suspected);
             self.facts.log(now, Event::OpinionChanged(OpinionChange { silence, ..change }));
@@ -176,7 +187,7 @@ impl<D: Detector> Observers<D> {
     /// An observer declares a subject dead.
     #[inline(always)]
     pub(super) fn report_death(&mut self, pair: Pair, evidence: &SilenceEvidence, now: Time) {
-        self.scorer.declare(pair, now, evidence);
+        self.consequences.consider_dead(pair, evidence, now);
         self.log_opinion(pair, Opinion::Dead, None, now);
         self.notify(pair, Opinion::Dead);
     }
@@ -193,7 +204,7 @@ impl<D: Detector> Observers<D> {
         now: Time,
     ) -> bool {
         if opinion == Opinion::Dead {
-            self.scorer.heartbeat_from_dead(pair, sent, now);
+            self.consequences.scorer.heartbeat_from_dead(pair, sent, now);
             if self.rejoins.is_awaited(self.facts.node_order.index_of(pair.subject), sent) {
                 return false; // The subject is away as planned, or within its initial delay.
             }
@@ -216,7 +227,7 @@ impl<D: Detector> Observers<D> {
             self.schedule_verdicts(self.indices_of(pair).observer, now);
         }
 
-        self.scorer.trust(pair, now);
+        self.consequences.trust(pair, now);
         self.log_opinion(pair, Opinion::Trusted, None, now);
         if before == Opinion::Dead {
             self.notify(pair, Opinion::Trusted);
@@ -227,7 +238,7 @@ impl<D: Detector> Observers<D> {
     /// start.
     pub(super) fn dead_subject_expired(&mut self, pair: Pair) {
         if self.rejoins.end_startup_timeout(self.indices_of(pair)) {
-            self.scorer.start_timed_out(pair.subject);
+            self.notifications.push(Notification::StartTimedOut(pair.subject));
         }
     }
 

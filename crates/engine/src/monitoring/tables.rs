@@ -165,7 +165,7 @@ impl<D: Detector> Tables<D> {
         // If none of the new deadlines has passed already, all subjects can be trusted at once.
         if observers.can_report_in_bulk() && earliest >= now {
             let observer = observers.facts.node_order.node_at(observer);
-            observers.scorer.trust_all(observer, &trusted_again, now);
+            observers.consequences.trust_all(observer, &trusted_again, now);
         } else {
             for entry in Vec::from_iter(trusted_again.iter()) {
                 let pair = pair_at(observers, observer, entry);
@@ -291,7 +291,12 @@ impl<D: Detector> Tables<D> {
             if never_heard != Share::Mixed {
                 let observer = observers.facts.node_order.node_at(observer);
                 let is_since_start = never_heard == Share::All;
-                return observers.scorer.declare_all(observer, silent, is_since_start, now);
+                return observers.consequences.consider_all_dead(
+                    observer,
+                    silent,
+                    is_since_start,
+                    now,
+                );
             }
         }
 
@@ -416,12 +421,12 @@ impl Table {
     ) -> SilenceEvidence {
         let is_since_start = self.never_heard.contains(entry);
         let since = match self.silences.get(pair.subject) {
-            Some(silence) if observers.scorer.wants_evidence() => silence.since,
+            Some(silence) if observers.consequences.scorer.wants_evidence() => silence.since,
             _ => return SilenceEvidence { is_since_start, ..SilenceEvidence::default() },
         };
 
         // Heartbeats take time to spread, so earlier messages could have ended the silence, too.
-        let matters_from = since.min(observers.scorer.spreading_since(now));
+        let matters_from = since.min(observers.spreading_since(now));
         // A silence begins with a heartbeat, unless it has lasted since the observer started.
         let last_heartbeat = (since > self.started).then_some(since);
         let slot = None; // Pairs in tables have none.

@@ -70,7 +70,6 @@ fn failure_detector<D: Detector>(
     channels: u8,
 ) -> FailureDetector<D> {
     let properties = Properties { watches, reacts_to_opinions: true, ..Properties::default() };
-    let scorer = Scorer::new(cluster, &properties, Default::default(), Time::ZERO);
     FailureDetector::new(
         policy,
         RunFacts::plain(cluster),
@@ -78,7 +77,7 @@ fn failure_detector<D: Detector>(
         channels,
         1,
         RandomStreams::new(1, 0),
-        scorer,
+        ScoreOptions { lists_wrong_opinions: true, ..ScoreOptions::default() },
     )
 }
 
@@ -87,7 +86,7 @@ fn restart(detector: &mut FailureDetector<impl Detector>, node: NodeId, down: Ti
     let truth = detector.observers.facts.truth.clone();
     let mut pass_on_change = |now| {
         let change = truth.borrow_mut().next_change(now).expect("the node has changed");
-        detector.observers.scorer.condition_changed(change, 0, &[], now);
+        detector.condition_changed(change, now);
     };
     truth.borrow_mut().kill(node, Kill { refuses_connections: false, reason: StopReason::Failure });
     pass_on_change(down);
@@ -138,7 +137,7 @@ impl DetectorTest {
 
     fn finish(mut self, end: u64) -> Outcome {
         self.run_until(at(end));
-        self.detector.observers.scorer.finish(at(end), &[])
+        self.detector.observers.consequences.scorer.finish(at(end))
     }
 }
 
@@ -531,7 +530,7 @@ fn a_restarted_observer_trusts_all_subjects() {
     let mut test = DetectorTest::new(&policy);
     test.run_until(at(11));
     assert_eq!(test.opinion(), Opinion::Dead);
-    test.detector.observer_crashed(NodeIndex(1), at(15));
+    test.detector.observer_crashed(NodeIndex(1));
     let check = test.detector.watch(PAIR, at(20));
     test.pending.extend(check);
     assert_eq!((test.opinion(), check), (Opinion::Trusted, Some(at(30).just_after())));

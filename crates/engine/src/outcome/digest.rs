@@ -1,7 +1,7 @@
 //! A 128-bit hash of the results of a run.
 //!
 //! It only covers what hbsim publishes, so a change inside the engine leaves it alone unless a
-//! result changes. The list of wrong opinions is left out, because a run only keeps it on request.
+//! result changes.
 //!
 //! It covers integers in a fixed order, never formatted text or floating-point numbers. So it is
 //! the same on all platforms.
@@ -58,6 +58,7 @@ impl Digest {
             outcome.stuck_down,
             outcome.wrong_opinions_total(),
             outcome.wrong_opinions_ended,
+            outcome.wrong_opinions_checksum,
             outcome.flaps,
         ]);
         for nanos in [

@@ -19,25 +19,36 @@
 //! silence had time to spread. *Old* ones count if they make up most of the majority, as at the end
 //! of a long partition.
 
+use std::ops::Range;
+
 use hbsim_base::units::Time;
 
-use super::Scorer;
+use super::measurement::Measurement;
+use super::opinions::Opinions;
 use crate::protocol::{Authority, NodeId, Pair};
+use crate::verdicts::Verdicts;
 
-/// A subject is about to be marked down. Returns whether that continues its last episode.
+/// A subject is marked down. Returns whether that continues its last `episode`.
 #[inline]
-pub(super) fn is_flicker(scorer: &Scorer, subject: NodeId, now: Time) -> bool {
-    let Some(state) = scorer.subjects.get(subject) else { return false };
-    let Some(episode) = state.verdict.past_episode() else { return false };
-    if scorer.authority != Authority::Majority || episode.end < scorer.spreading_since(now) {
+pub(super) fn is_flicker(
+    subject: NodeId,
+    episode: Range<Time>,
+    measurement: &Measurement,
+    opinions: &Opinions,
+    verdicts: &Verdicts,
+    now: Time,
+) -> bool {
+    if measurement.properties.authority != Authority::Majority
+        || episode.end < measurement.spreading_since(now)
+    {
         return false;
     }
 
     // Twice the time to spread: once for the start of a silence, and once for its end.
-    let recent_from = scorer.spreading_since(scorer.spreading_since(now));
+    let recent_from = measurement.spreading_since(measurement.spreading_since(now));
     let mut old_votes = 0;
-    for observer in scorer.votes.iter_voters(subject) {
-        if let Some(voted) = scorer.considered_dead_since(Pair { observer, subject })
+    for observer in verdicts.votes.iter_voters(subject) {
+        if let Some(voted) = opinions.dead_since(Pair { observer, subject })
             && voted <= episode.start
         {
             if voted >= recent_from {
@@ -46,5 +57,5 @@ pub(super) fn is_flicker(scorer: &Scorer, subject: NodeId, now: Time) -> bool {
             old_votes += 1;
         }
     }
-    2 * old_votes > scorer.votes.count(subject)
+    2 * old_votes > verdicts.votes.count(subject)
 }

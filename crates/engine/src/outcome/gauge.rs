@@ -23,12 +23,19 @@ impl Gauge {
         self.value
     }
 
+    #[inline]
+    pub(super) fn set(&mut self, value: u64, now: Time) {
+        if value != self.value {
+            self.nanos = self.nanos_until(now);
+            self.summed_until = self.summed_until.max(now);
+            self.value = value;
+        }
+    }
+
     /// Raises the number from now on, or lowers it if `change` is negative.
     #[inline]
     pub(super) fn add(&mut self, change: i64, now: Time) {
-        self.nanos = self.nanos_until(now);
-        self.summed_until = self.summed_until.max(now);
-        self.value = self.value.checked_add_signed(change).expect("no count is negative");
+        self.set(self.value.checked_add_signed(change).expect("no count is negative"), now);
     }
 
     /// The sum of the number over all nanoseconds until now.

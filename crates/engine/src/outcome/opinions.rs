@@ -23,7 +23,7 @@ pub(super) struct LastOpinion {
 pub(super) enum Belief {
     Trusted,
     /// The observer considers the subject dead, which does not count as wrong: the subject had
-    /// failed, the observer has crashed since, or the run is over.
+    /// failed.
     Dead,
     /// The observer considers the subject dead, although it works.
     WronglyDead,
@@ -54,6 +54,8 @@ impl LastOpinion {
 pub(super) struct Opinions {
     rows: NodeMap<Box<NodeMap<LastOpinion>>>,
     row_of: RowOf,
+    /// All observers that have ever had an opinion. Others can crash without a search.
+    observers: NodeMap<()>,
 }
 
 /// Whose opinions a row has.
@@ -67,7 +69,7 @@ pub(super) enum RowOf {
 
 impl Opinions {
     pub(super) fn new(row_of: RowOf) -> Opinions {
-        Opinions { rows: NodeMap::table(), row_of }
+        Opinions { rows: NodeMap::table(), row_of, observers: NodeMap::table() }
     }
 
     /// The row and the column of a pair. A subject that is not followed has none.
@@ -91,16 +93,31 @@ impl Opinions {
         self.rows.get_mut(row)?.get_mut(column)
     }
 
-    /// The opinions of one observer, by [`column_of`] their entry. Only for gossip.
     #[inline]
-    pub(super) fn of_observer(&mut self, observer: NodeId) -> &mut NodeMap<LastOpinion> {
+    pub(super) fn dead_since(&self, pair: Pair) -> Option<Time> {
+        self.get(pair)?.dead_since()
+    }
+
+    /// In gossip: the opinions of one observer, by [`column_of`] their entry. Those of `entries`
+    /// are loaded into the processor's cache together, which is much faster than one by one.
+    #[inline(always)]
+    pub(super) fn prefetched_row(
+        &mut self,
+        observer: NodeId,
+        entries: &[usize],
+    ) -> &mut NodeMap<LastOpinion> {
         assert!(matches!(self.row_of, RowOf::Observer(_)));
-        self.rows.get_or_default(observer)
+        let row = self.rows.get_or_default(observer);
+        for &entry in entries {
+            row.prefetch(column_of(entry));
+        }
+        row
     }
 
     pub(super) fn insert(&mut self, pair: Pair, opinion: LastOpinion) {
         let Some((row, column)) = self.place_of(pair) else { return };
         self.rows.get_or_default(row).insert(column, opinion);
+        self.observers.get_or_default(pair.observer);
     }
 
     pub(super) fn remove(&mut self, pair: Pair) {
@@ -110,16 +127,36 @@ impl Opinions {
         }
     }
 
-    /// The observers that have an opinion of a subject, in the order of their numbers.
-    pub(super) fn observers_of(&self, subject: NodeId) -> Vec<NodeId> {
-        match self.row_of {
-            RowOf::Subject => self.rows.get(subject).map_or(Vec::new(), |row| row.nodes()),
-            RowOf::Observer(_) => {
-                let mut observers = self.rows.nodes();
-                observers.retain(|&observer| self.get(Pair { observer, subject }).is_some());
-                observers
+    /// The observers that consider a subject dead, in the order of their numbers.
+    pub(super) fn considering_dead(&self, subject: NodeId) -> Vec<NodeId> {
+        let mut observers = match self.row_of {
+            RowOf::Subject => self.columns_in(subject),
+            RowOf::Observer(_) => self.rows.nodes(),
+        };
+        observers.retain(|&observer| self.dead_since(Pair { observer, subject }).is_some());
+        observers
+    }
+
+    pub(super) fn considered_dead_by(&self, observer: NodeId) -> Vec<NodeId> {
+        let mut subjects = self.subjects_of(observer);
+        subjects.retain(|&subject| self.dead_since(Pair { observer, subject }).is_some());
+        subjects
+    }
+
+    /// The subjects of which an observer may have an opinion.
+    pub(super) fn subjects_of(&self, observer: NodeId) -> Vec<NodeId> {
+        match &self.row_of {
+            RowOf::Subject if self.observers.contains(observer) => self.rows.nodes(),
+            RowOf::Subject => Vec::new(),
+            RowOf::Observer(followed) => {
+                let columns = self.columns_in(observer).into_iter();
+                columns.map(|column| followed.member_at(column.index())).collect()
             }
         }
+    }
+
+    fn columns_in(&self, row: NodeId) -> Vec<NodeId> {
+        self.rows.get(row).map_or(Vec::new(), |opinions| opinions.nodes())
     }
 
     /// The pairs whose observer has a wrong opinion now.

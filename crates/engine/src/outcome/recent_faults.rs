@@ -14,9 +14,10 @@ use std::rc::Rc;
 
 use hbsim_base::units::{Span, Time};
 
+use super::measurement::Measurement;
 use super::run_outcome::Cause;
 use crate::network::partitions::Partitions;
-use crate::protocol::{Cluster, NodeId, Pair, PauseScope, Properties};
+use crate::protocol::{NodeId, Pair, PauseScope};
 use crate::truth::Change;
 
 /// A pause counts from this share of an interval. Shorter ones happen all the time, and delay a
@@ -26,7 +27,7 @@ const SHORTEST_PAUSE_IN_INTERVALS: f64 = 0.5;
 /// What has happened to each member lately.
 pub(crate) struct RecentFaults {
     /// Shared with the event loop.
-    pub partitions: Rc<RefCell<Partitions>>,
+    partitions: Rc<RefCell<Partitions>>,
     members: Vec<FaultsOfMember>,
     /// The losses of each member. Large messages are lost very often, so this list is kept compact.
     losses: Vec<LossyRounds>,
@@ -62,9 +63,10 @@ impl LossyRounds {
 }
 
 impl RecentFaults {
-    pub(super) fn new(cluster: Cluster, properties: &Properties) -> RecentFaults {
+    pub(super) fn new(measurement: &Measurement) -> RecentFaults {
+        let Measurement { facts, properties, cluster, .. } = measurement;
         RecentFaults {
-            partitions: Rc::default(),
+            partitions: Rc::clone(&facts.partitions),
             members: vec![FaultsOfMember::default(); cluster.nodes() as usize],
             losses: vec![LossyRounds::default(); cluster.nodes() as usize],
             interval: properties.heartbeats.interval,

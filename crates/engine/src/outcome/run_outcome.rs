@@ -1,6 +1,6 @@
 //! The results of a run: crashes, wrong opinions with their causes, and times.
 //!
-//! The [`Scorer`](super::Scorer) fills in an [`Outcome`], and the metrics are computed from it. The
+//! The scorer fills in an [`Outcome`], and the metrics are computed from it. The
 //! other types here are its parts.
 //!
 //! A *wrong opinion* is that of one observer, and a *false positive* is a verdict of the cluster.
@@ -28,6 +28,8 @@ pub struct Outcome {
     /// The first [`MAX_WRONG_OPINIONS`] wrong opinions, in the order in which they ended. Empty
     /// unless they were asked for.
     pub wrong_opinions: Vec<WrongOpinion>,
+    /// A hash of the nodes and times of all wrong opinions, listed or not. Zero in gossip.
+    pub wrong_opinions_checksum: u64,
     /// The number of wrong opinions by cause, in the order of [`Cause::ALL`].
     pub wrong_opinions_by_cause: [u64; Cause::ALL.len()],
     /// The number of wrong opinions in gossip, which are too many to find their causes.
@@ -58,10 +60,13 @@ pub struct Outcome {
     pub pair_nanos: u128,
     /// The time during which nodes were up, summed over all nodes whose crashes count.
     pub node_nanos: u128,
-    /// The part of this time in which no observer watched the node.
+    /// The part of this time in which nobody could decide about the node.
     pub unwatched_node_nanos: u128,
     /// The time during which a crashed node was not marked down, summed over all crashes.
     pub undetected_downtime_nanos: u128,
+    /// The longest stretch of that time which no detection time shows: a dead node counted as alive
+    /// again after its verdict, or had crashed in the warm-up.
+    pub longest_overlooked: Span,
     /// The time during which living nodes were marked down, summed over all nodes.
     pub false_downtime_nanos: u128,
     /// The time during which two living nodes had marked each other down; `None` if members do not
@@ -69,8 +74,8 @@ pub struct Outcome {
     pub split_brain_nanos: Option<u128>,
     /// How often an observer declared a node dead again soon after it had trusted it.
     pub flaps: u64,
-    /// The time during which nodes had no observer that was up, summed over all nodes; `None` if
-    /// the topology does not use detectors.
+    /// The time during which nobody could decide about a node, summed over all nodes; `None` with
+    /// elections, or if all members watch each other.
     pub unmonitored_nanos: Option<u128>,
     /// Results about leaders; `None` if nodes do not elect one.
     pub leadership: Option<Leadership>,
@@ -94,16 +99,6 @@ impl Outcome {
     /// The number of all wrong opinions.
     pub fn wrong_opinions_total(&self) -> u64 {
         self.wrong_opinions_by_cause.iter().sum::<u64>() + self.wrong_opinions_without_cause
-    }
-
-    /// Adds `count` wrong opinions that began after the warm-up. `nanos` is their total duration.
-    #[inline]
-    pub(super) fn add_wrong_opinions(&mut self, count: u64, nanos: u128, ending: WrongOpinionEnd) {
-        self.wrong_opinion_nanos += nanos;
-        if ending.is_known() {
-            self.wrong_opinion_ends += count;
-            self.wrong_opinions_ended += count;
-        }
     }
 }
 
@@ -211,6 +206,8 @@ impl MissingCounts {
 pub enum WrongOpinionEnd {
     /// The observer trusted the node again.
     Corrected,
+    /// The observer stopped watching the node, for example as a leader that steps down.
+    Forgotten,
     /// The subject crashed, so the opinion is no longer wrong.
     SubjectCrashed,
     /// The observer crashed. The full duration is unknown.
@@ -224,6 +221,7 @@ impl WrongOpinionEnd {
     pub const fn name(self) -> &'static str {
         match self {
             WrongOpinionEnd::Corrected => "corrected",
+            WrongOpinionEnd::Forgotten => "forgotten",
             WrongOpinionEnd::SubjectCrashed => "subject-crashed",
             WrongOpinionEnd::ObserverCrashed => "observer-crashed",
             WrongOpinionEnd::RunEnded => "run-ended",
@@ -232,7 +230,7 @@ impl WrongOpinionEnd {
 
     /// Whether the full duration is known.
     pub const fn is_known(self) -> bool {
-        matches!(self, WrongOpinionEnd::Corrected | WrongOpinionEnd::SubjectCrashed)
+        !matches!(self, WrongOpinionEnd::ObserverCrashed | WrongOpinionEnd::RunEnded)
     }
 }
 
@@ -266,7 +264,7 @@ impl WrongOpinion {
     }
 }
 
-/// A crash and its detection. Opinions that a late heartbeat withdrew do not count.
+/// A crash and its detection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CrashRecord {
     /// The node that crashed.
@@ -275,18 +273,19 @@ pub struct CrashRecord {
     pub at: Time,
     /// When it restarted, if it did.
     pub restarted: Option<Time>,
-    /// Whether the cluster had already marked it down, and has not marked it up again. Then there
-    /// was nothing to detect.
+    /// Whether the cluster had already marked it down. Then there was nothing to detect.
     pub already_declared: bool,
-    /// Whether no observer of the node was up for most of the crash.
+    /// Whether nobody could decide about the node for most of the crash.
     pub was_unobserved: bool,
+    /// When the last period before the verdict ended in which nobody could decide.
+    pub decidable_again: Option<Time>,
     /// When the first observer detected it.
     pub first_detected: Option<Time>,
     /// When the majority of the observers that were up had detected it.
     pub majority_detected: Option<Time>,
     /// When all observers that were up had detected it.
     pub all_detected: Option<Time>,
-    /// When the cluster marked the node down.
+    /// When the cluster first marked the node down.
     pub declared: Option<Time>,
 }
 
@@ -299,7 +298,7 @@ pub enum CrashOutcome {
     AlreadyDead,
     /// The node was back before the cluster noticed the crash. That is no failure of the detector.
     Unnoticed,
-    /// It was not detected, and no living observer could see it, even if the node came back.
+    /// It was not detected, and too few observers were alive to decide, even if the node came back.
     Unobserved,
     /// It was still undetected when the run ended.
     Pending,
@@ -319,6 +318,22 @@ impl CrashOutcome {
 }
 
 impl CrashRecord {
+    /// A crash that nobody has noticed yet.
+    pub fn new(node: NodeId, at: Time) -> CrashRecord {
+        CrashRecord {
+            node,
+            at,
+            restarted: None,
+            already_declared: false,
+            was_unobserved: false,
+            decidable_again: None,
+            first_detected: None,
+            majority_detected: None,
+            all_detected: None,
+            declared: None,
+        }
+    }
+
     /// How the crash ended.
     pub fn outcome(&self) -> CrashOutcome {
         if self.already_declared {

@@ -3,183 +3,119 @@
 //! A *subject* is a node that is meant to be watched, and a *pair* is an observer with one of its
 //! subjects. Each number of subjects or pairs is a [`Gauge`], which also sums it over time.
 
-use hbsim_base::units::{Span, Time};
+use std::ops::Range;
+
+use hbsim_base::units::Time;
 
 use super::gauge::Gauge;
+use super::measurement::Measurement;
 use super::run_outcome::Outcome;
-use crate::protocol::{Cluster, NodeId, NodeRole, Properties, Watches};
+use crate::protocol::NodeId;
+use crate::truth::{Change, Condition};
+use crate::verdicts::Verdicts;
 
 /// The present numbers of nodes and pairs, and their sums over time.
-pub(crate) struct Uptime {
-    cluster: Cluster,
-    /// Only nodes below this number are subjects.
-    subjects: u32,
-    elects_leader: bool,
-    /// Whether a pair only counts while its observer watches its subject.
-    /// Otherwise, the topology gives the number of pairs in advance.
-    pairs_are_watched: bool,
-
-    down: Vec<bool>,
-    /// How many observers that are up watch each subject; empty if the topology does not use
-    /// detectors.
-    observer_counts: Vec<u32>,
+pub(super) struct Uptime {
+    measurement: Measurement,
+    /// How many observers watch each subject. Empty where news is passed on, because there a pair
+    /// counts whether its observer watches or not.
+    watchers: Vec<i32>,
 
     subjects_up: Gauge,
     /// The pairs whose observer and subject are both up.
     pairs_up: Gauge,
-    /// The subjects without an observer.
-    unwatched: Gauge,
+    /// The subjects about which nobody can decide.
+    undecidable: Gauge,
     /// Those of them that are up.
-    unwatched_up: Gauge,
+    undecidable_up: Gauge,
 }
 
 impl Uptime {
-    pub(super) fn new(cluster: Cluster, properties: &Properties, count_from: Time) -> Uptime {
-        let subjects = properties.subjects(cluster);
-        let given_pairs = properties.counted_pairs(cluster);
-        // Only observers with a detector for individual nodes say whom they watch. Where they do,
-        // all subjects begin without an observer. Elsewhere, observers are not counted.
-        let tracked_subjects = match properties.watches {
-            Watches::Groups(_) | Watches::Some(_) => subjects,
-            Watches::Nobody | Watches::AllMembers => 0,
-        };
+    pub(super) fn new(measurement: &Measurement) -> Uptime {
+        let Measurement { subjects, options, cluster, .. } = *measurement;
+        let given_pairs = measurement.properties.counted_pairs(cluster);
+        let all_subjects = || Gauge::new(subjects.into(), options.count_from);
         Uptime {
-            cluster,
-            subjects,
-            elects_leader: properties.elects_leader,
-            pairs_are_watched: given_pairs.is_none(),
-            down: vec![false; cluster.nodes() as usize],
-            observer_counts: vec![0; tracked_subjects as usize],
-            subjects_up: Gauge::new(subjects.into(), count_from),
-            pairs_up: Gauge::new(given_pairs.unwrap_or(0), count_from),
-            unwatched: Gauge::new(tracked_subjects.into(), count_from),
-            unwatched_up: Gauge::new(tracked_subjects.into(), count_from),
+            measurement: measurement.clone(),
+            watchers: if given_pairs.is_none() { vec![0; subjects as usize] } else { Vec::new() },
+            subjects_up: all_subjects(),
+            pairs_up: Gauge::new(given_pairs.unwrap_or(0), options.count_from),
+            undecidable: all_subjects(),
+            undecidable_up: all_subjects(),
         }
     }
 
-    fn counts_observers(&self) -> bool {
-        !self.observer_counts.is_empty()
+    fn is_up(&self, node: NodeId) -> bool {
+        !self.measurement.facts.truth().of(node).is_down()
     }
 
-    /// Whether the process of a node is gone.
-    #[inline]
-    pub(crate) fn is_down(&self, node: NodeId) -> bool {
-        self.down[node.index()]
-    }
-
-    #[inline]
-    pub(super) fn subjects_up(&self) -> u32 {
-        self.subjects_up.value() as u32
-    }
-
-    #[inline]
-    pub(super) fn subjects_up_besides(&self, subject: NodeId) -> u32 {
-        if self.is_down(subject) {
-            self.subjects_up()
-        } else {
-            self.subjects_up().saturating_sub(1)
+    pub(super) fn condition_changed(&mut self, change: Change, verdicts: &Verdicts, now: Time) {
+        let node = change.node;
+        let difference = i64::from(-change.difference(Condition::is_down));
+        if difference == 0 {
+            return;
         }
-    }
 
-    /// A node crashes or restarts. The pairs in which an observer watches it go down or up with it.
-    /// Where the topology gives the number of pairs instead, the caller passes those of the node.
-    pub(super) fn set_down(&mut self, node: NodeId, is_down: bool, mut pairs: u64, now: Time) {
-        self.down[node.index()] = is_down;
-
-        let change = if is_down { -1 } else { 1 };
-        if node.0 < self.subjects {
-            self.subjects_up.add(change, now);
-        }
-        if self.is_unwatched(node) {
-            self.unwatched_up.add(change, now);
-        }
-        if self.pairs_are_watched
-            && let Some(&observers) = self.observer_counts.get(node.index())
-        {
-            pairs += u64::from(observers);
-        }
-        self.pairs_up.add(change * pairs as i64, now);
-    }
-
-    /// One observer starts or stops watching a subject.
-    pub(super) fn set_watching(&mut self, subject: NodeId, is_watching: bool, now: Time) {
-        let Some(observers) = self.observer_counts.get_mut(subject.index()) else { return };
-        let was_unwatched = *observers == 0;
-        if is_watching {
-            *observers += 1;
-        } else {
-            *observers -= 1;
-        }
-        let is_unwatched = *observers == 0;
-
-        let change = if is_watching { 1 } else { -1 };
-        let is_up = !self.is_down(subject);
-        if is_up && self.pairs_are_watched {
-            self.pairs_up.add(change, now);
-        }
-        if is_unwatched != was_unwatched {
-            self.unwatched.add(-change, now);
-            if is_up {
-                self.unwatched_up.add(-change, now);
+        if self.measurement.is_subject(node) {
+            self.subjects_up.add(difference, now);
+            if !verdicts.is_decidable(node) {
+                self.undecidable_up.add(difference, now);
             }
         }
+        let pairs = match self.watchers.get(node.index()) {
+            Some(&watchers) => watchers.into(),
+            None => self.pairs_with_news_of(node),
+        };
+        self.pairs_up.add(difference * pairs, now);
     }
 
-    /// The run ends.
+    /// Where news is passed on: in how many pairs `node` is the observer or the subject, while the
+    /// other node is up. In gossip with five members that are up, that is 4 + 4 = 8.
+    fn pairs_with_news_of(&self, node: NodeId) -> i64 {
+        let Measurement { ref properties, cluster, subjects, .. } = self.measurement;
+        let others_up = |nodes: Range<u32>| {
+            let itself = i64::from(nodes.contains(&node.0) && self.is_up(node));
+            if nodes == (0..subjects) {
+                return self.subjects_up.value() as i64 - itself;
+            }
+            nodes.filter(|other| self.is_up(NodeId(*other))).count() as i64 - itself
+        };
+
+        let mut count = others_up(properties.counted_subjects(cluster, node));
+        if cluster.is_member(node)
+            && let Some([observers, globals]) = properties.counted_observers(cluster, node)
+        {
+            count += others_up(observers) + others_up(globals);
+        }
+        count
+    }
+
+    /// A subject has one observer more (1) or less (-1).
+    pub(super) fn watching_changed(&mut self, subject: NodeId, difference: i32, now: Time) {
+        let Some(watchers) = self.watchers.get_mut(subject.index()) else { return };
+        *watchers += difference;
+        if self.is_up(subject) {
+            self.pairs_up.add(difference.into(), now);
+        }
+    }
+
+    pub(super) fn set_decidable(&mut self, subject: NodeId, is_decidable: bool, now: Time) {
+        let difference = if is_decidable { -1 } else { 1 };
+        self.undecidable.add(difference, now);
+        if self.is_up(subject) {
+            self.undecidable_up.add(difference, now);
+        }
+    }
+
     pub(super) fn finish(&self, end: Time, outcome: &mut Outcome) {
         outcome.node_nanos = self.subjects_up.nanos_until(end);
         outcome.pair_nanos = self.pairs_up.nanos_until(end);
-        // Followers watch their leader without a detector, so it only seems unwatched.
-        if !self.elects_leader {
-            outcome.unwatched_node_nanos = self.unwatched_up.nanos_until(end);
+
+        // With elections, the time without a leader says more.
+        let properties = &self.measurement.properties;
+        if properties.watches.are_individual() && !properties.elects_leader {
+            outcome.unmonitored_nanos = Some(self.undecidable.nanos_until(end));
+            outcome.unwatched_node_nanos = self.undecidable_up.nanos_until(end);
         }
-        if self.counts_observers() {
-            outcome.unmonitored_nanos = Some(self.unwatched.nanos_until(end));
-        }
     }
-
-    /// Whether the crash of an observer would leave a subject without any. False where observers
-    /// are not counted.
-    pub(super) fn has_at_most_one_observer(&self, subject: NodeId) -> bool {
-        self.observer_counts.get(subject.index()).is_some_and(|observers| *observers <= 1)
-    }
-
-    /// Whether `node` should have an observer, but has none.
-    pub(super) fn is_unwatched(&self, node: NodeId) -> bool {
-        self.observer_counts.get(node.index()) == Some(&0)
-    }
-
-    /// Whether a process is up that could declare `node` dead.
-    pub(super) fn has_living_observer(&self, node: NodeId) -> bool {
-        let have_all_crashed = |role| {
-            let mut nodes = self.cluster.nodes_with_role(role);
-            !self.cluster.range(role).is_empty() && nodes.all(|node| self.is_down(node))
-        };
-        if self.cluster.is_member(node)
-            && (have_all_crashed(NodeRole::Monitor) || have_all_crashed(NodeRole::Global))
-        {
-            return false;
-        }
-
-        // Followers watch their leader without a detector, and some protocols need none at all.
-        if self.elects_leader || !self.counts_observers() {
-            return self.subjects_up_besides(node) > 0;
-        }
-        !self.is_unwatched(node)
-    }
-
-    /// Whether the crash or the restart of `node` can have changed [`Self::has_living_observer`]
-    /// for nodes that it does not watch.
-    pub(super) fn may_be_last_observer(&self, node: NodeId) -> bool {
-        // Where any other member can observe, a crashed node needs one member that is up. A hung
-        // node is up itself, so it needs two. With more than two, nothing has changed for either.
-        !self.cluster.is_member(node) || self.subjects_up() <= 2
-    }
-}
-
-/// The part of the time from `start` to `end` that is after the warm-up.
-#[inline]
-pub(super) fn counted_span(count_from: Time, start: Time, end: Time) -> Span {
-    let start = start.max(count_from);
-    if end > start { end - start } else { Span::ZERO }
 }

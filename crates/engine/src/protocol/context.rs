@@ -154,7 +154,7 @@ pub(crate) trait Deciding {
     fn consider_dead(&mut self, subject: NodeId, reason: SuspicionReason);
     /// This node trusts `subject` again.
     fn trust(&mut self, subject: NodeId);
-    /// Declares `subject` dead for the cluster, where `Authority::Protocol` decides.
+    /// Declares `subject` dead for the cluster, where the protocol or its leader has the authority.
     fn declare_dead(&mut self, subject: NodeId);
     /// Withdraws the verdict of `declare_dead`.
     fn declare_alive(&mut self, subject: NodeId);
@@ -162,7 +162,7 @@ pub(crate) trait Deciding {
     fn set_election_role(&mut self, role: ElectionRole);
     /// Who has replaced whom as the leader. All nodes share this one record.
     ///
-    /// A protocol with elections writes it whenever a node takes over, resigns or receives a
+    /// A protocol with elections writes it before it reports the role of leader, and with each
     /// packet. A new leader then reads which former leaders it must declare dead, even if it has
     /// never missed them itself. No real node knows that, so it may only affect verdicts.
     fn succession(&mut self) -> &mut Succession;

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::cluster::NodeId;
+use super::cluster::{NodeId, NodeRole};
 
 /// Which nodes can watch which others.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -39,16 +39,45 @@ pub enum Authority {
     Majority,
     /// The node that the protocol appoints; it calls `Context::declare_dead`.
     Protocol,
+    /// The same, but only the word of the present leader counts.
+    Leader,
+}
+
+/// Who must be alive, so that the cluster can decide about a member.
+#[derive(Clone, Copy, Debug)]
+pub struct NeededToDecide {
+    /// So many of the observers of that member.
+    pub observers: u32,
+    /// Also so many nodes with this role, such as a quorum of the global monitors.
+    pub of_role: Option<(u32, NodeRole)>,
+}
+
+impl Default for NeededToDecide {
+    fn default() -> Self {
+        NeededToDecide { observers: 1, of_role: None }
+    }
+}
+
+impl NeededToDecide {
+    /// It does not matter who watches the member at present, as during an election.
+    pub(crate) fn only(count: u32, role: NodeRole) -> NeededToDecide {
+        NeededToDecide { observers: 0, of_role: Some((count, role)) }
+    }
 }
 
 impl Authority {
     /// Whether each opinion that a node is dead counts, without a step of the protocol.
     pub fn counts_opinions(self) -> bool {
-        self != Authority::Protocol
+        matches!(self, Authority::FirstObserver | Authority::Majority)
     }
 }
 
 impl Watches {
+    /// Whether observers say for each subject when they begin and cease to watch it.
+    pub fn are_individual(&self) -> bool {
+        matches!(self, Watches::Groups(_) | Watches::Some(_))
+    }
+
     /// One group of observers.
     pub(crate) fn group(observers: Range<u32>, subjects: Range<u32>) -> Watches {
         Watches::Groups(vec![ObserverGroup { observers, subjects }])

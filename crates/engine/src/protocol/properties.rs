@@ -6,7 +6,7 @@ use hbsim_base::config::{default, required};
 use hbsim_base::units::Span;
 
 use super::cluster::{Cluster, NodeId, NodeRole};
-use super::{Authority, ResumeOrder, Watches};
+use super::{Authority, NeededToDecide, ResumeOrder, Watches};
 
 /// The facts about a topology. The defaults describe members that send heartbeats.
 ///
@@ -18,6 +18,8 @@ pub struct Properties {
     pub watches: Watches,
     /// Who can declare a node dead for the cluster.
     pub authority: Authority,
+    /// Without these nodes, nobody can decide.
+    pub needed_to_decide: NeededToDecide,
     /// Whether opinions about nodes change what is sent. If not, `Topology::on_opinion` is never
     /// called, and several detectors can share one simulation.
     pub reacts_to_opinions: bool,

@@ -1,5 +1,10 @@
-//! When a leader counts as declared dead: when another node takes its place.
+//! Who leads. Verdicts, clients and faults of `"leader"` all follow this one record.
 //!
+//! The leader is the node that has taken over with the highest term. Others can *claim* to lead
+//! meanwhile, for example a replaced leader that is cut off. It still accepts writes, but its
+//! verdicts no longer count.
+//!
+//! A leader counts as declared dead when another node takes its place.
 //! The rule is the same for the topology `leader` and for protocols of the user's own. It only needs
 //! the roles and the packets, so no protocol can forget it:
 //!
@@ -26,6 +31,9 @@ use super::NodeId;
 pub(crate) struct Succession {
     /// The node that took over last, even if it has crashed since.
     leader: Option<NodeId>,
+    term: u64,
+    /// The nodes that consider themselves the leader or have crashed as one, the oldest first.
+    claimants: Vec<NodeId>,
     /// When that leader stepped down or restarted, if it has.
     resigned_at: Option<Time>,
     /// The nodes that have received a packet which the leader sent after its resignation.
@@ -39,6 +47,19 @@ pub(crate) struct Succession {
 }
 
 impl Succession {
+    /// The leader, unless it has stepped down or restarted.
+    pub(crate) fn leader(&self) -> Option<NodeId> {
+        self.leader.filter(|leader| self.claimants.contains(leader))
+    }
+
+    pub(crate) fn claimants(&self) -> &[NodeId] {
+        &self.claimants
+    }
+
+    fn end_claim(&mut self, node: NodeId) {
+        self.claimants.retain(|claimant| *claimant != node);
+    }
+
     /// The former leaders that are dead for the cluster.
     pub(crate) fn dead_leaders(&self) -> &BTreeSet<NodeId> {
         &self.dead
@@ -51,25 +72,36 @@ impl Succession {
     }
 
     /// A node takes over. Returns its predecessor, if that is declared dead now.
-    pub(crate) fn take_over(&mut self, successor: NodeId) -> Option<NodeId> {
+    pub(crate) fn take_over(&mut self, successor: NodeId, term: u64) -> Option<NodeId> {
+        self.end_claim(successor);
+        if term < self.term {
+            // For example, a candidate reads its votes after a pause, when another node has won.
+            self.claimants.insert(0, successor);
+            return None;
+        }
+        let mut claimants = std::mem::take(&mut self.claimants);
+        claimants.push(successor);
+
         let predecessor = self.leader;
         let is_handover = self.heard_after_resignation.contains(&successor)
             || (self.resigned_at.is_some() && self.is_returning(successor));
         let is_reelected = predecessor == Some(successor);
         let declared_dead = if is_handover || is_reelected { None } else { predecessor };
 
-        // Only the verdicts are kept. All other fields describe the previous leadership.
+        // Only verdicts and claims are kept. The other fields describe the previous leadership.
         let mut dead = std::mem::take(&mut self.dead);
         dead.remove(&successor);
         if let Some(predecessor) = declared_dead {
             dead.insert(predecessor);
         }
-        *self = Succession { leader: Some(successor), dead, ..Succession::default() };
+        *self =
+            Succession { leader: Some(successor), term, claimants, dead, ..Succession::default() };
         declared_dead
     }
 
     /// Notes that a node does not lead. It need not have been the leader before.
     pub(crate) fn resign(&mut self, node: NodeId, now: Time) {
+        self.end_claim(node);
         if self.leader == Some(node) {
             self.resigned_at.get_or_insert(now);
         }

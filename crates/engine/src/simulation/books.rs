@@ -28,7 +28,7 @@ pub(super) fn check(run: &EventLoop<'_, impl FullTopology, impl Detector>) {
     assert_same("drifting clocks", state.faults.clocks.active_faults(), &faults.drifts);
     check_nodes(&state.node_states, &state.node_order, &state.facts.truth());
     for detector in &state.detectors {
-        if let Some(history) = &detector.observers.scorer.history {
+        if let Some(history) = &detector.observers.consequences.history {
             faults.check_history(history, &state.facts.truth());
         }
     }

@@ -211,7 +211,8 @@ impl<T: FullTopology> BusyNodes<T> {
         if !state.setup.cluster.is_member(node) {
             return None;
         }
-        let history = single_detector(&mut state.detectors).observers.scorer.history.as_ref()?;
+        let history =
+            single_detector(&mut state.detectors).observers.consequences.history.as_ref()?;
         Some(self.backlogs.work(history, node, state.now))
     }
 }

@@ -24,6 +24,9 @@ pub(super) fn update(run: &mut EventLoop<'_, impl FullTopology, impl Detector>) 
     }
     let next_due = run.state.facts.truth().next_due();
     run.state.agenda.set_next_change(next_due);
+    if !changes.iter().all(|change| change.is_only_about_pauses()) {
+        run.state.settle_verdicts();
+    }
 
     // Now the nodes act. A new process remembers nothing of the old one.
     for change in changes.iter().filter(|change| change.ends(Condition::is_down)) {
@@ -32,6 +35,9 @@ pub(super) fn update(run: &mut EventLoop<'_, impl FullTopology, impl Detector>) 
     }
     for &change in &changes {
         membership::act_on(run, change);
+        if let Some(restarts) = &mut run.restarts {
+            restarts.condition_changed(&mut run.state, change);
+        }
 
         // Only a host that is still up can close the connections of the process.
         if change.begins(Condition::is_down)
@@ -55,23 +61,11 @@ fn take_effect(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, change
     if state.facts.records_events() {
         log_change(&state.facts, change, state.now);
     }
-    let Change { node, before, after } = change;
-    if let Some(leaders) = &mut state.leaders {
-        if after.is_down() {
-            leaders.stop_leading(node, state.now);
-        }
-        leaders.set_frozen(node, after.is_frozen, state.now);
-    }
-    let pairs = if before.is_down() == after.is_down() { 0 } else { state.counted_pairs_of(node) };
-    let observers = if before.is_live() { Vec::new() } else { state.counted_observers_of(node) };
     for detector in &mut state.detectors {
-        detector.observers.scorer.condition_changed(change, pairs, &observers, state.now);
         detector.condition_changed(change, state.now);
     }
-    if let Some(restarts) = &mut run.restarts
-        && after.absence.is_some()
-    {
-        restarts.cancel(node);
+    if change.ends(Condition::is_down) {
+        state.succession.resign(change.node, state.now);
     }
 
     // Whatever waited in a process is lost with it.

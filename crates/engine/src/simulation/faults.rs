@@ -35,7 +35,7 @@ pub(super) fn apply_due(run: &mut EventLoop<'_, impl FullTopology, impl Detector
         let id = FaultId(*fault_id);
         run.state.faults.by_id.insert(id, (node, effect));
         for detector in &mut run.state.detectors {
-            detector.observers.scorer.fault_started(effect, node, now);
+            detector.observers.consequences.scorer.fault_started(effect, node, now);
         }
         if let Some(node) = node
             && changes_condition(effect)
@@ -106,7 +106,7 @@ fn record(
     let event = if begins { Event::FaultStarted } else { Event::FaultEnded };
     state.log(event(fault.clone()));
     for detector in &mut state.detectors {
-        if let Some(history) = &mut detector.observers.scorer.history {
+        if let Some(history) = &mut detector.observers.consequences.history {
             add_to_history(history, &fault, begins, cluster, state.now);
         }
     }

@@ -5,6 +5,7 @@ use super::events::EventOf;
 use super::fast_path::FastPath;
 use super::node_state::NodeState;
 use super::periodic_timers::PeriodicTimers;
+use crate::consequences::BYTES_PER_SCORED_NODE;
 use crate::monitoring::{FailureDetector, MonitoringPolicy, Tables};
 use crate::node_order::NodeOrder;
 use crate::outcome::Scorer;
@@ -19,7 +20,7 @@ pub(crate) fn footprint<T: FullTopology, D: Detector>(policy: &MonitoringPolicy<
             + size_of::<T::Node>()
             + FastPath::BYTES_PER_NODE
             + NodeOrder::BYTES_PER_NODE
-            + Scorer::BYTES_PER_NODE,
+            + BYTES_PER_SCORED_NODE,
         pair: FailureDetector::<D>::BYTES_PER_PAIR,
         table_entry: Tables::bytes_per_entry(policy),
         opinion: Scorer::BYTES_PER_OPINION,

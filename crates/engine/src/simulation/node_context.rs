@@ -2,7 +2,7 @@
 //!
 //! The event loop creates a [`NodeContext`] for each call of the topology. Most methods only pass
 //! the call on: messages to `sending`, timers to the agenda, heartbeats to all detectors of the
-//! run, and verdicts to their scorers. On the way, they turn the [`NodeId`] by which the topology
+//! run, and votes to their verdicts. On the way, they turn the [`NodeId`] by which the topology
 //! knows a node into the [`NodeIndex`] at which the engine stores it.
 
 use hbsim_base::units::{Span, Time};
@@ -11,7 +11,7 @@ use super::events::{InFlight, PackedTime, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::periodic_timers::{PeriodicTimer, Placement};
 use super::sending;
-use super::state::{SimulationState, scorers};
+use super::state::{SimulationState, all_consequences};
 use super::tcp::Connections;
 use crate::event_log::{Event, readable};
 use crate::monitoring::{FailureDetector, leaves};
@@ -320,24 +320,24 @@ impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
     fn trust(&mut self, subject: NodeId) {
         self.log_opinion(subject, Opinion::Trusted, None);
         let pair = self.pair(subject);
-        for scorer in scorers(&mut self.state.detectors) {
-            scorer.trust(pair, self.state.now);
+        for consequences in all_consequences(&mut self.state.detectors) {
+            consequences.trust(pair, self.state.now);
         }
     }
 
     fn declare_dead(&mut self, subject: NodeId) {
         let pair = self.pair(subject);
         self.state.log(Event::DeclaredDead(pair));
-        for scorer in scorers(&mut self.state.detectors) {
-            scorer.declare_dead(pair, self.state.now);
+        for consequences in all_consequences(&mut self.state.detectors) {
+            consequences.vote(pair, true, self.state.now);
         }
     }
 
     fn declare_alive(&mut self, subject: NodeId) {
         let pair = self.pair(subject);
         self.state.log(Event::DeclaredAlive(pair));
-        for scorer in scorers(&mut self.state.detectors) {
-            scorer.declare_alive(pair, self.state.now);
+        for consequences in all_consequences(&mut self.state.detectors) {
+            consequences.vote(pair, false, self.state.now);
         }
     }
 
@@ -350,12 +350,18 @@ impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
     }
 
     fn set_election_role(&mut self, role: ElectionRole) {
-        self.state.log(Event::ElectionRoleChanged { node: self.me, role });
-        if let Some(leaders) = &mut self.state.leaders {
-            leaders.set_role(self.me, role, self.state.now);
+        let node = self.me;
+        let state = &mut *self.state;
+        if role != ElectionRole::Leader {
+            state.succession.resign(node, state.now);
         }
-        for scorer in scorers(&mut self.state.detectors) {
-            scorer.set_election_role(self.me, role, self.state.now);
+        let leads = state.succession.leader() == Some(node);
+        let is_outdated = role == ElectionRole::Leader && !leads;
+        state.log(Event::ElectionRoleChanged { node, role, is_outdated });
+
+        for consequences in all_consequences(&mut state.detectors) {
+            consequences.election_role_changed(node, role, leads, state.now);
         }
+        state.settle_verdicts();
     }
 }

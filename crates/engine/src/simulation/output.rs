@@ -1,9 +1,8 @@
 //! Collects the results when a run has ended.
 
-use std::collections::BTreeMap;
-
 use super::receive_queues::ReceiveQueues;
 use super::state::SimulationState;
+use crate::consequences::Consequences;
 use crate::event_log::RecordedEvents;
 use crate::history::History;
 use crate::node_order::NodeIndex;
@@ -50,28 +49,19 @@ pub(super) fn collect<T: FullTopology>(
         }
     }
 
-    // A failure that lasts beyond the run is judged by the observers that the node has now.
-    let mut observers_by_node = BTreeMap::new();
-    for detector in &state.detectors {
-        for node in detector.observers.scorer.open_failures() {
-            observers_by_node.entry(node).or_insert_with(|| state.counted_observers_of(node));
-        }
-    }
-    let failed_nodes = Vec::from_iter(observers_by_node);
-
-    let SimulationState { detectors, facts, leaders, counters, setup, .. } = state;
-    let scorers = Vec::from_iter(detectors.into_iter().map(|detector| detector.observers.scorer));
+    let SimulationState { detectors, facts, counters, setup, .. } = state;
     let mut event_log = match facts.event_log {
         Some(log) => log.borrow_mut().finish(),
         None => RecordedEvents::default(),
     };
-    let leadership = leaders.map(|leaders| leaders.finish(setup.end));
 
     let mut outputs = Vec::new();
-    for mut scorer in scorers {
-        scorer.set_leadership(leadership);
-        let history = scorer.history.take();
-        let outcome = scorer.finish(setup.end, &failed_nodes);
+    for detector in detectors {
+        let Consequences { mut scorer, mut history, .. } = detector.observers.consequences;
+        if let Some(history) = &mut history {
+            history.flickers = scorer.take_flickers();
+        }
+        let outcome = scorer.finish(setup.end);
         let digest = Digest::of_run(&outcome, &counters.traffic);
         outputs.push(EngineOutput {
             outcome,

@@ -5,7 +5,7 @@
 //! `again_after` = 30 s. It is killed at 12 s, and starts at 17 s. If it is still marked down at
 //! 42 s, it is killed again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hbsim_base::units::{Span, Time};
 
@@ -13,36 +13,90 @@ use super::EventLoop;
 use super::events::{RestartStep, ScheduledEvent};
 use super::setup::RestartPolicy;
 use super::state::{SimulationState, single_detector};
+use crate::outcome::RestartKind;
 use crate::protocol::{Detector, FullTopology, NodeId};
-use crate::truth::{Kill, StopReason};
+use crate::truth::{Change, Condition, Kill, StopReason};
 
 /// The restarts of a run.
 pub(super) struct Restarts<'a> {
     policy: &'a RestartPolicy,
     /// When each node was last killed, or will be.
     kill_times: BTreeMap<NodeId, Time>,
+    /// The nodes that will be killed because they have not started in time.
+    too_slow: BTreeSet<NodeId>,
+    /// The nodes that had really failed at their last restart, not counting repeated ones.
+    killed_for_failure: BTreeSet<NodeId>,
 }
 
 impl<'a> Restarts<'a> {
     pub(super) fn new(policy: &'a RestartPolicy) -> Self {
-        Restarts { policy, kill_times: BTreeMap::new() }
+        Restarts {
+            policy,
+            kill_times: BTreeMap::new(),
+            too_slow: BTreeSet::new(),
+            killed_for_failure: BTreeSet::new(),
+        }
     }
 
-    /// Schedules a restart for each new verdict, unless the last restart of that node is not over.
+    /// Schedules a restart for each new verdict.
     #[cold]
     pub(super) fn follow_verdicts(
         &mut self,
         state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     ) {
-        let scorer = &mut single_detector(&mut state.detectors).observers.scorer;
-        for node in scorer.restarts.take_verdicts() {
-            let is_restarting = self
-                .kill_times
-                .get(&node)
-                .is_some_and(|kill_time| state.now < *kill_time + self.policy.takes);
-            if state.setup.cluster.is_member(node) && !is_restarting && !is_spared(state, node) {
-                self.plan(state, node);
-            }
+        let consequences = &mut single_detector(&mut state.detectors).observers.consequences;
+        for node in consequences.newly_marked_down.replace(Vec::new()).unwrap_or_default() {
+            self.request(state, node);
+        }
+    }
+
+    pub(super) fn condition_changed(
+        &mut self,
+        state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+        change: Change,
+    ) {
+        let node = change.node;
+        if change.after.absence.is_some() {
+            // The node leaves, so the remaining steps of its restart do nothing.
+            self.kill_times.remove(&node);
+            self.too_slow.remove(&node);
+        } else if change.begins(Condition::is_broken) && is_marked_down(state, node) {
+            // It gets no new verdict, which would trigger its restart.
+            self.request(state, node);
+        }
+    }
+
+    /// An observer has waited in vain for a node that has started. That is no new verdict, but
+    /// actions follow it.
+    pub(super) fn start_timed_out(
+        &mut self,
+        state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+        node: NodeId,
+    ) {
+        if is_marked_down(state, node) {
+            self.too_slow.insert(node);
+            self.request(state, node);
+        }
+    }
+
+    /// Plans the restart of a node that is marked down, unless its last restart is not over.
+    fn request(
+        &mut self,
+        state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+        node: NodeId,
+    ) {
+        if state.is_absent(node) || !state.setup.cluster.is_member(node) {
+            return;
+        }
+        if state.facts.truth().of(node).is_starting() {
+            // The start may be over when the node is killed, but it is still the reason.
+            self.too_slow.insert(node);
+        }
+
+        let last_kill = self.kill_times.get(&node);
+        let is_restarting = last_kill.is_some_and(|time| state.now < *time + self.policy.takes);
+        if !is_restarting && !is_spared(state, node) {
+            self.plan(state, node);
         }
     }
 
@@ -52,7 +106,7 @@ impl<'a> Restarts<'a> {
         state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
         node: NodeId,
     ) {
-        single_detector(&mut state.detectors).observers.scorer.restarts.set_too_slow(node, true);
+        self.too_slow.insert(node);
         self.plan(state, node);
     }
 
@@ -65,11 +119,6 @@ impl<'a> Restarts<'a> {
         let kill_time = state.now + self.policy.after;
         self.kill_times.insert(node, kill_time);
         state.schedule(kill_time, ScheduledEvent::Restart(node, RestartStep::Kill));
-    }
-
-    /// A node leaves, so the remaining steps of its restart do nothing.
-    pub(super) fn cancel(&mut self, node: NodeId) {
-        self.kill_times.remove(&node);
     }
 }
 
@@ -89,14 +138,13 @@ pub(super) fn handle_step(
     // Steps that are left over from an earlier restart are recognized by their times.
     let is_due_after = |delay: Span| now == *kill_time + delay;
     let is_spared = is_spared(state, node);
-    let scorer = &mut single_detector(&mut state.detectors).observers.scorer;
     let is_valid = match step {
         RestartStep::Kill => is_due_after(Span::ZERO),
         RestartStep::Start => is_due_after(policy.takes),
         RestartStep::KillAgain => {
             policy.again_after.is_some_and(is_due_after)
                 && !is_spared
-                && scorer.is_marked_down(node)
+                && is_marked_down(state, node)
         }
     };
     if !is_valid {
@@ -108,16 +156,39 @@ pub(super) fn handle_step(
 
     // Both other steps kill the node, which begins a new restart.
     *kill_time = now;
-    let is_repeated = matches!(step, RestartStep::KillAgain);
-    scorer.node_killed(node, is_repeated, now);
-    let is_mistake = scorer.restarts.is_killed_by_mistake(node);
-    let reason = if is_mistake { StopReason::FalsePositive } else { StopReason::Failure };
+    let condition = state.facts.truth().of(node);
+    let is_repeated = restarts.too_slow.remove(&node)
+        || condition.is_starting()
+        || matches!(step, RestartStep::KillAgain);
+    let kind = if is_repeated {
+        RestartKind::Repeated
+    } else if condition.is_live() {
+        restarts.killed_for_failure.remove(&node);
+        RestartKind::Unnecessary
+    } else {
+        restarts.killed_for_failure.insert(node);
+        RestartKind::Necessary
+    };
+    single_detector(&mut state.detectors).observers.consequences.scorer.restart_began(kind, now);
+
     state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
     if let Some(delay) = policy.again_after {
         state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));
     }
+
+    // A repeated restart keeps the reason of the restart that began its loop. If the node was only
+    // ever killed for starting slowly, that is a mistake, too.
+    let has_failed = restarts.killed_for_failure.contains(&node);
+    let reason = if has_failed { StopReason::Failure } else { StopReason::FalsePositive };
     let kill = Kill { refuses_connections: policy.refuses_connections, reason };
     state.facts.truth.borrow_mut().kill(node, kill);
+}
+
+fn is_marked_down(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+    node: NodeId,
+) -> bool {
+    single_detector(&mut state.detectors).observers.consequences.verdicts.is_marked_down(node)
 }
 
 /// Whether no verdict may restart a node: it is away as planned, or it has just started and its

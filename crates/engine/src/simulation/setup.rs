@@ -11,7 +11,7 @@ use crate::load::Load;
 use crate::monitoring::{DetectorId, FailureDetector, MonitoringPolicy};
 use crate::network::Network;
 use crate::node_order::NodeOrder;
-use crate::outcome::Scorer;
+use crate::outcome::ScoreOptions;
 use crate::protocol::{
     Cluster, Detector, FaultEffect, FaultEvent, FollowedMembers, NodeId, Properties, RandomPurpose,
     RandomStreams,
@@ -159,19 +159,13 @@ pub(super) fn failure_detector<D: Detector>(
     id: DetectorId,
     policy: &MonitoringPolicy<D>,
 ) -> FailureDetector<D> {
-    let RunSetup { cluster, network, random_streams, count_from, .. } = *setup;
-    let mut scorer = Scorer::new(cluster, properties, Rc::clone(&facts.followed), count_from);
-    scorer.lists_wrong_opinions = setup.details.wrong_opinions;
-    if let Some(recent_faults) = &mut scorer.recent_faults {
-        recent_faults.partitions = Rc::clone(&facts.partitions);
-    }
-    scorer.history = setup.needs_history().then(|| History::new(&facts.followed));
-    if setup.restart.is_some() {
-        scorer.restarts.enable();
-    }
-    if setup.has_planned_absences() {
-        scorer.count_leaves_and_joins();
-    }
+    let RunSetup { network, random_streams, count_from, .. } = *setup;
+    let score_options = ScoreOptions {
+        count_from,
+        lists_wrong_opinions: setup.details.wrong_opinions,
+        has_restarts: setup.restart.is_some(),
+        has_planned_absences: setup.has_planned_absences(),
+    };
 
     let mut detector = FailureDetector::new(
         policy,
@@ -180,9 +174,11 @@ pub(super) fn failure_detector<D: Detector>(
         network.channel_count(),
         network.required_channels,
         random_streams,
-        scorer,
+        score_options,
     );
     detector.id = id;
+    detector.observers.consequences.history =
+        setup.needs_history().then(|| History::new(&facts.followed));
     detector.tables.max_heartbeats = max_heartbeats(setup, properties);
     detector
 }

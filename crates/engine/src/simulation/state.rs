@@ -18,6 +18,7 @@ use super::events::{EventOf, InFlight};
 use super::node_state::{NodeFlag, NodeState};
 use super::paused_nodes::PausedNodes;
 use super::setup::RunSetup;
+use crate::consequences::Consequences;
 use crate::event_log::{Event, MessageInfo, MessageStep};
 use crate::monitoring::{DetectorId, FailureDetector, evidence};
 use crate::network::partitions::Partitions;
@@ -25,7 +26,6 @@ use crate::network::tcp::TcpMemory;
 use crate::network::{FIRST_CHANNEL, Link, MissingReason, NetworkState, SendAttempt, Transport};
 use crate::node_order::{IndexPair, NodeIndex, NodeOrder};
 use crate::outcome::message_counts::MessageCounts;
-use crate::outcome::{Leaders, Scorer};
 use crate::protocol::payloads::Payloads;
 use crate::protocol::{
     Detector, FaultEffect, FaultEvent, FaultId, FullTopology, NodeId, PauseScope, Properties,
@@ -53,9 +53,7 @@ pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     pub faults: ActiveFaults<'a, T>,
     /// What is shared with the detectors, such as the partitions and the event log.
     pub facts: RunFacts,
-    /// The present leaders, if nodes elect one.
-    pub leaders: Option<Leaders>,
-    /// Which leader has replaced which. That decides when a former leader is declared dead.
+    /// Who leads, if nodes elect a leader.
     pub succession: Succession,
     /// At least one. All receive the same heartbeats.
     pub detectors: Vec<FailureDetector<D>>,
@@ -202,7 +200,6 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             disks: BTreeMap::new(),
             faults: ActiveFaults::new(setup.faults),
             facts,
-            leaders: properties.elects_leader.then(|| Leaders::new(setup.count_from)),
             succession: Succession::default(),
             counters,
             optimizations,
@@ -302,40 +299,6 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.detectors[0].current_observers_of(subject)
     }
 
-    /// The observers that count in the results for a subject. With a monitor, those are the nodes
-    /// that watch it now. Where news is passed on, as in gossip or SWIM, they are all nodes that
-    /// can have an opinion, whether they watch it or not.
-    pub(super) fn counted_observers_of(&self, subject: NodeId) -> Vec<NodeId> {
-        match self.properties.counted_observers(self.setup.cluster, subject) {
-            None => self.current_observers_of(self.node_order.index_of(subject)),
-            Some(ranges) => {
-                ranges.into_iter().flatten().map(NodeId).filter(|node| *node != subject).collect()
-            }
-        }
-    }
-
-    /// Where news is passed on: in how many pairs `node` is the observer or the subject, while the
-    /// other node is up. In gossip with five members that are up, that is 4 + 4 = 8.
-    ///
-    /// Zero elsewhere, as with a monitor. There, the scorer counts a pair while its observer
-    /// watches its subject; see [`Properties::counted_observers`].
-    pub(super) fn counted_pairs_of(&self, node: NodeId) -> u64 {
-        let properties = &self.properties;
-        let cluster = self.setup.cluster;
-        let is_up = |other: &u32| {
-            let node_index = self.node_order.index_of(NodeId(*other));
-            *other != node.0 && self.node_states[node_index].is_up()
-        };
-
-        let mut count = properties.counted_subjects(cluster, node).filter(is_up).count();
-        if cluster.is_member(node)
-            && let Some(observers) = properties.counted_observers(cluster, node)
-        {
-            count += observers.into_iter().flatten().filter(is_up).count();
-        }
-        count as u64
-    }
-
     // Crashes, pauses and partitions.
 
     pub(super) fn next_change(&mut self) -> Option<Change> {
@@ -348,8 +311,24 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.facts.truth().of(node).absence.is_some()
     }
 
+    /// The nodes that consider themselves the leader and are not frozen, the oldest first.
+    fn acting_leaders(&self) -> impl DoubleEndedIterator<Item = NodeId> {
+        let claimants = self.succession.claimants().iter().copied();
+        claimants.filter(|node| self.facts.truth().of(*node).takes_part())
+    }
+
     pub(super) fn acting_leader(&self) -> Option<NodeId> {
-        self.leaders.as_ref()?.leader()
+        self.acting_leaders().next_back()
+    }
+
+    /// Nodes have new conditions or roles, so that others may decide now.
+    pub(super) fn settle_verdicts(&mut self) {
+        let acting = Vec::from_iter(self.acting_leaders());
+        let leader = self.succession.leader().filter(|leader| acting.contains(leader));
+        for consequences in all_consequences(&mut self.detectors) {
+            consequences.set_leaders(leader, &acting, self.now);
+            consequences.settle(self.now);
+        }
     }
 
     /// The generation of a node, or `None` if it is down.
@@ -566,11 +545,11 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     }
 }
 
-/// The scorer of each detector.
-pub(super) fn scorers<D: Detector>(
+/// What follows from the opinions of each detector.
+pub(super) fn all_consequences<D: Detector>(
     detectors: &mut [FailureDetector<D>],
-) -> impl Iterator<Item = &mut Scorer> {
-    detectors.iter_mut().map(|detector| &mut detector.observers.scorer)
+) -> impl Iterator<Item = &mut Consequences> {
+    detectors.iter_mut().map(|detector| &mut detector.observers.consequences)
 }
 
 /// The detector of a run in which verdicts change the nodes. Such a run cannot have a second one.

@@ -302,6 +302,8 @@ impl Topology for LeaderWithoutElection {
     fn on_message(&self, _: &mut (), _: &mut impl Context<Self>, _: NodeId, _: Time, _: u8) {}
 
     fn on_timer(&self, _: &mut (), context: &mut impl Context<Self>, (): ()) {
+        let me = context.me();
+        context.succession().take_over(me, 0);
         context.set_election_role(ElectionRole::Leader);
     }
 }

@@ -244,6 +244,7 @@ impl Topology for Hierarchical {
         properties.watches =
             Watches::Groups(self.members_by_region.iter().map(observer_group).collect());
         properties.authority = Authority::Protocol;
+        properties.needed_to_decide.of_role = Some((self.quorum.size, NodeRole::Global));
         properties.reacts_to_opinions = true;
         properties.relays_opinions = true;
         // With standbys, members also receive messages from coordinators.

@@ -16,7 +16,8 @@
 //!
 //! A leader counts as dead when another takes its place. Who has replaced whom is in the
 //! *succession*, a record of the simulator that all nodes share. No real node has such a record, so
-//! elections never depend on it: it only tells a new leader which former ones to declare dead.
+//! elections never depend on it: it only says whose verdicts count, and tells a new leader which
+//! former ones to declare dead.
 //!
 //! Some keys select the variants of real systems:
 //!
@@ -59,8 +60,9 @@ use super::{
     Predictable, TopologyModel, TopologyReadContext, TrafficPattern,
 };
 use crate::protocol::{
-    Authority, Cluster, ConnectionEvent, Context, ElectionRole, MissedTimers, NodeId, NodeRole,
-    Opinion, PayloadId, Properties, RandomPurpose, ResumeOrder, Topology, Traffic, Watches,
+    Authority, Cluster, ConnectionEvent, Context, ElectionRole, MissedTimers, NeededToDecide,
+    NodeId, NodeRole, Opinion, PayloadId, Properties, RandomPurpose, ResumeOrder, Topology,
+    Traffic, Watches,
 };
 use state::{ALWAYS_RECENT, MemberState};
 
@@ -117,7 +119,6 @@ impl Topology for Leader {
     type PayloadItem = NodeId;
 
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
-        resign(context);
         let mut state = MemberState::from_disk(context.disk());
         self.reset_election_timer(&mut state, context);
         if self.all_send() {
@@ -258,8 +259,14 @@ impl Topology for Leader {
         subject: NodeId,
         opinion: Opinion,
     ) {
-        if state.is_leader() && self.evict_followers {
+        if !self.evict_followers {
+            return;
+        }
+        if state.is_leader() {
             state.deaths.on_opinion(context, subject, opinion);
+        } else if opinion == Opinion::Trusted {
+            // The message that has restored the trust has also deposed this leader.
+            state.deaths.on_heard_as_follower(context, subject);
         }
     }
 
@@ -269,7 +276,9 @@ impl Topology for Leader {
         let all_send = self.all_send();
         // Only the leader watches, but every member can become leader.
         properties.watches = Watches::group(members.clone(), members);
-        properties.authority = Authority::Protocol;
+        properties.authority = Authority::Leader;
+        properties.needed_to_decide =
+            NeededToDecide::only(majority(cluster) as u32, NodeRole::Member);
         properties.reacts_to_opinions = true;
         // Followers only reply to the leader, unless all members send heartbeats.
         properties.heartbeats.are_replies = !all_send;
@@ -493,7 +502,6 @@ impl Leader {
             context.set_election_role(ElectionRole::Follower);
         }
         if previous_role == ElectionRole::Leader {
-            resign(context);
             state.deaths.on_deposed(context);
             self.reset_election_timer(state, context);
         }
@@ -539,7 +547,7 @@ impl Leader {
         let me = context.me();
         state.role = ElectionRole::Leader;
         state.leader = None;
-        context.succession().take_over(me);
+        context.succession().take_over(me, state.term.into());
         state.deaths.on_elected(context, state.leader_sent_at);
         context.set_election_role(ElectionRole::Leader);
 
@@ -690,14 +698,6 @@ fn send_heartbeats(state: &MemberState, context: &mut impl Context<Leader>) {
         Message::Heartbeat(state.term, Some(list))
     };
     send_to_others(context, heartbeat);
-}
-
-/// Tells the succession, which decides when a leader counts as dead, that this member does not
-/// lead.
-fn resign(context: &mut impl Context<Leader>) {
-    let me = context.me();
-    let now = context.now();
-    context.succession().resign(me, now);
 }
 
 /// All members except for `me`.

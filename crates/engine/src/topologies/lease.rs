@@ -58,8 +58,8 @@ use super::{
     TopologyReadContext, WaitsFor,
 };
 use crate::protocol::{
-    Authority, Cluster, Context, ElectionRole, NodeId, NodeRole, Opinion, Properties,
-    RandomPurpose, Shortcuts, Topology, Traffic, Watches,
+    Authority, Cluster, Context, ElectionRole, NeededToDecide, NodeId, NodeRole, Opinion,
+    Properties, RandomPurpose, Shortcuts, Topology, Traffic, Watches,
 };
 use store::Store;
 
@@ -241,6 +241,7 @@ impl Topology for Lease {
         properties.watches =
             Watches::group(cluster.range(observers), cluster.range(NodeRole::Member));
         properties.authority = Authority::Protocol;
+        properties.needed_to_decide = NeededToDecide::only(1, NodeRole::Monitor);
         properties.reacts_to_opinions = true;
         properties.heartbeats.are_relayed = !self.store_watches();
         properties.elects_leader = true;
@@ -331,13 +332,19 @@ impl Lease {
                 member.role = Role::Leader { unconfirmed_since: None };
                 // A candidacy is what counts as an election in the results.
                 context.set_election_role(ElectionRole::Candidate);
-                context.set_election_role(ElectionRole::Leader);
+                take_over(context, record);
             }
             // The reply is too late. The candidate asks again after a later record or poll.
             Role::Candidate { asked_at } if is_granted => *asked_at = None,
             // A pending `Acquire` names the old record, so the store will refuse it.
             Role::Candidate { asked_at } if !is_mine && is_new => *asked_at = None,
-            Role::Leader { unconfirmed_since } if is_granted => *unconfirmed_since = None,
+            Role::Leader { unconfirmed_since } if is_granted => {
+                *unconfirmed_since = None;
+                // A store that has restarted can give the lease back to a holder that was replaced.
+                if context.succession().leader() != record.holder {
+                    take_over(context, record);
+                }
+            }
             // With `poll_every`, a leader goes on instead, until it misses its `renew_deadline`.
             Role::Leader { .. } if !is_mine && self.store_watches() => {
                 stop_leading(member, context)
@@ -371,6 +378,13 @@ impl Lease {
 
 fn send_to_store(context: &mut impl Context<Lease>, message: Message) {
     context.send(context.cluster().monitor(0), message);
+}
+
+/// The time at which the store has granted the lease serves as the term.
+fn take_over(context: &mut impl Context<Lease>, record: Record) {
+    let me = context.me();
+    context.succession().take_over(me, record.written.nanos());
+    context.set_election_role(ElectionRole::Leader);
 }
 
 fn stop_leading(member: &mut Member, context: &mut impl Context<Lease>) {

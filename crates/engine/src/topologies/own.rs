@@ -26,8 +26,8 @@ pub use crate::event_log::ProtocolFailure;
 use crate::event_log::{RecordedEvents, readable};
 use crate::network::packets::HEADER_BYTES;
 use crate::protocol::{
-    Authority, Cluster, Context, MessageRole, NodeId, NodeRole, Opinion, PayloadId, Properties,
-    ResumeOrder, Shortcuts, Topology, Traffic, Watches,
+    Authority, Cluster, Context, MessageRole, NeededToDecide, NodeId, NodeRole, Opinion, PayloadId,
+    Properties, ResumeOrder, Shortcuts, Topology, Traffic, Watches,
 };
 pub use node::{Detection, Host, Node, fail};
 use process::{AnyProcess, AnyProtocol, Event, Protocol};
@@ -213,9 +213,14 @@ impl Topology for Own {
         properties.elects_leader = self.elects_leader;
         properties.authority = match self.verdict_by {
             Some(verdict_by) => verdict_by.authority(),
-            None if self.elects_leader => Authority::Protocol,
+            None if self.elects_leader => Authority::Leader,
             None => Authority::FirstObserver,
         };
+        if self.elects_leader {
+            properties.needed_to_decide = NeededToDecide::only(1, NodeRole::Member);
+        } else if cluster.monitors > 0 {
+            properties.needed_to_decide.of_role = Some((1, NodeRole::Monitor));
+        }
         properties.reacts_to_opinions = true;
         // The engine cannot know how the protocol works. Its heartbeats may be replies, and if it
         // needs no detector, its nodes may pass on heartbeats and opinions.

@@ -204,6 +204,7 @@ impl Topology for Peers {
         };
         properties.speed.has_exchanges = true;
         properties.authority = self.quorum.authority();
+        properties.needed_to_decide.observers = self.quorum.size;
         properties.reacts_to_opinions = self.quorum.needs_votes();
         properties.heartbeats.are_replies = self.direction == HeartbeatDirection::Pull;
         properties.heartbeats.are_one_way = self.direction == HeartbeatDirection::Push;

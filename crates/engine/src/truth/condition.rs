@@ -78,6 +78,12 @@ impl Condition {
     pub(crate) fn is_broken(self) -> bool {
         (self.is_down() || self.hangs) && self.absence.is_none() && !self.is_killed
     }
+
+    /// Whether the node can observe, vote and lead.
+    #[inline]
+    pub(crate) fn takes_part(self) -> bool {
+        !self.is_down() && !self.is_frozen
+    }
 }
 
 /// A node gets another condition.
@@ -89,6 +95,12 @@ pub(crate) struct Change {
 }
 
 impl Change {
+    /// Most changes are of this kind, and cannot affect a verdict.
+    pub(crate) fn is_only_about_pauses(self) -> bool {
+        Condition { paused: self.after.paused, halted: self.after.halted, ..self.before }
+            == self.after
+    }
+
     /// Whether something becomes true: `change.begins(Condition::is_down)`.
     pub(crate) fn begins(self, holds: impl Fn(Condition) -> bool) -> bool {
         !holds(self.before) && holds(self.after)
@@ -97,6 +109,11 @@ impl Change {
     /// Whether something is no longer true.
     pub(crate) fn ends(self, holds: impl Fn(Condition) -> bool) -> bool {
         holds(self.before) && !holds(self.after)
+    }
+
+    /// What this adds to the number of nodes of which something is true: 1, 0 or -1.
+    pub(crate) fn difference(self, holds: impl Fn(Condition) -> bool) -> i32 {
+        i32::from(holds(self.after)) - i32::from(holds(self.before))
     }
 }
 

@@ -7,9 +7,9 @@
 //! heartbeats. It needs more while the observer has the *opinion* that the subject has failed.
 
 use hbsim_base::units::Time;
+use hbsim_engine::BYTES_PER_SCORED_NODE;
 use hbsim_engine::detectors::{SilenceStart, SteadyHeartbeats};
 use hbsim_engine::monitoring::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE, CheckSchedule};
-use hbsim_engine::outcome::Scorer;
 use hbsim_engine::protocol::NodeId;
 use hbsim_engine::topologies::Cost;
 
@@ -48,7 +48,7 @@ pub(super) fn detector_cost(scenario: &Scenario) -> RunCost {
         0.0
     };
 
-    let detector_bytes = nodes * Scorer::BYTES_PER_NODE as f64
+    let detector_bytes = nodes * BYTES_PER_SCORED_NODE as f64
         + pair_slots * footprint.pair as f64
         + table_entries * footprint.table_entry as f64
         + (pair_slots + table_entries) * history_per_pair

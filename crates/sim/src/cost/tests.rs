@@ -88,7 +88,7 @@ fn runs_that_need_too_much_are_rejected_with_the_estimate() {
                  detector = { kind = \"timeout\", timeout = \"3s\" }";
     for (sets, memory, message) in [
         (&[][..], 1e9, None),
-        (&["cluster.nodes=50000000"][..], 1e9, Some("need about 12.9 GB")),
+        (&["cluster.nodes=50000000"][..], 1e9, Some("need about 13.6 GB")),
         (&["cluster.nodes=50000000"][..], 1e11, None),
         // Each of 20,000 nodes keeps a table of all nodes.
         (

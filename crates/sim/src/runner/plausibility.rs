@@ -58,7 +58,7 @@ fn is_crash_in_order(crash: &CrashRecord, end: Time) -> bool {
         [&crash.at].into_iter().chain(times.iter().flatten()).chain([&end]).is_sorted()
     };
     is_in_order(&[crash.first_detected, crash.majority_detected, crash.all_detected])
-        && is_in_order(&[crash.declared])
+        && is_in_order(&[crash.decidable_again, crash.declared])
         && is_in_order(&[crash.restarted])
 }
 

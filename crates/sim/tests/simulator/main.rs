@@ -8,6 +8,7 @@ mod fault_plans;
 mod generated;
 mod intervals;
 mod known_answers;
+mod laws;
 mod leases;
 mod papers;
 mod selectors;

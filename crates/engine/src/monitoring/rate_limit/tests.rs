@@ -10,7 +10,7 @@ use crate::monitoring::{
     PauseGuard, VerdictPolicy,
 };
 use crate::node_order::{IndexPair, NodeIndex};
-use crate::outcome::Scorer;
+use crate::outcome::ScoreOptions;
 use crate::protocol::{Cluster, Opinion, Properties, RandomStreams, Watches};
 use crate::run_facts::RunFacts;
 
@@ -51,7 +51,6 @@ impl RateLimitTest {
         };
         let watches = Watches::group(5..6, 0..5);
         let properties = Properties { watches, reacts_to_opinions: true, ..Properties::default() };
-        let scorer = Scorer::new(CLUSTER, &properties, Default::default(), Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
         let detector = FailureDetector::new(
             &policy,
@@ -60,7 +59,7 @@ impl RateLimitTest {
             1,
             1,
             random_streams,
-            scorer,
+            ScoreOptions { lists_wrong_opinions: true, ..ScoreOptions::default() },
         );
         let mut test = RateLimitTest { detector, pending: Vec::new(), deaths: Vec::new() };
         (0..watched).for_each(|subject| test.watch(subject, at(0)));
@@ -102,6 +101,7 @@ impl RateLimitTest {
         self.pending.extend(check.map(|check| (check, PendingEvent::CheckDeadline(at))));
         for notification in self.detector.observers.notifications.drain(..) {
             match notification {
+                Notification::StartTimedOut(_) => unreachable!("no node starts"),
                 Notification::DeclareDeaths { observer, time } => {
                     assert_eq!(observer, OBSERVER);
                     self.pending.push((time, PendingEvent::DeclareDeaths));
@@ -240,7 +240,7 @@ fn a_restarted_observer_has_its_full_burst_and_an_empty_queue() {
     let mut test = RateLimitTest::new(limited(steady("1/m", 1), None), 5);
     test.run_until(at(20));
     assert_eq!(test.deaths, [(0, 10)]);
-    test.detector.observer_crashed(OBSERVER, at(20));
+    test.detector.observer_crashed(OBSERVER);
     (0..5).for_each(|subject| test.watch(subject, at(25)));
     test.run_until(at(100));
     assert_eq!(test.deaths[1..], [(0, 35), (1, 95)]);

@@ -4,7 +4,7 @@ use super::*;
 use crate::monitoring::tests::policy_with;
 use crate::monitoring::verdict_policy::{MassFailureAlarm, VerdictLimit, VerdictRate};
 use crate::monitoring::{AtDeadline, CheckSchedule, MonitoringPolicy, Notification, VerdictPolicy};
-use crate::outcome::Scorer;
+use crate::outcome::ScoreOptions;
 use crate::outcome::run_outcome::Outcome;
 use crate::protocol::properties::Heartbeats;
 use crate::protocol::{Cluster, Properties, Random, RandomPurpose, RandomStreams, Watches};
@@ -60,7 +60,6 @@ impl TableTest {
             heartbeats: Heartbeats { are_relayed: true, ..Heartbeats::default() },
             ..Properties::default()
         };
-        let scorer = Scorer::new(CLUSTER, &properties, Default::default(), Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
         let detector = FailureDetector::new(
             policy,
@@ -69,7 +68,7 @@ impl TableTest {
             1,
             1,
             random_streams,
-            scorer,
+            ScoreOptions { lists_wrong_opinions: true, ..ScoreOptions::default() },
         );
         TableTest { detector, checks: Vec::new(), table_checks: Vec::new(), verdicts: Vec::new() }
     }
@@ -111,7 +110,7 @@ impl TableTest {
 
     fn finish(mut self, end: Time) -> Outcome {
         self.run_until(end);
-        let mut outcome = self.detector.observers.scorer.finish(end, &[]);
+        let mut outcome = self.detector.observers.consequences.scorer.finish(end);
         outcome.wrong_opinions.sort_by_key(|wrong_opinion| {
             (wrong_opinion.start, wrong_opinion.pair.observer, wrong_opinion.pair.subject)
         });

@@ -40,7 +40,6 @@ fn failure_detector(
     required_channels: u32,
 ) -> FailureDetector<TenSeconds> {
     let cluster = Cluster::of_peers(3);
-    let scorer = Scorer::new(cluster, properties, Default::default(), Time::ZERO);
     FailureDetector::new(
         policy,
         RunFacts::plain(cluster),
@@ -48,7 +47,7 @@ fn failure_detector(
         channel_count,
         required_channels,
         RandomStreams::new(1, 0),
-        scorer,
+        ScoreOptions { lists_wrong_opinions: true, ..ScoreOptions::default() },
     )
 }
 
@@ -148,7 +147,7 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
             }
         }
     }
-    detector.observers.scorer.finish(at(100), &[])
+    detector.observers.consequences.scorer.finish(at(100))
 }
 
 /// The only wrong opinion of a run.
@@ -338,7 +337,7 @@ fn decisions_of_the_protocol_have_causes_too() {
         evidence::message_missing(&mut detector, PAIR.observer, PAIR.subject, Lost, at(6));
         detector.opinion_of_protocol(PAIR, Opinion::Suspected, reason, at(8));
         detector.opinion_of_protocol(PAIR, Opinion::Dead, reason, at(9));
-        let outcome = detector.observers.scorer.finish(at(20), &[]);
+        let outcome = detector.observers.consequences.scorer.finish(at(20));
         assert_eq!(outcome.wrong_opinions[0].cause, cause);
     }
 }
@@ -419,7 +418,7 @@ fn messages_missing_on_a_silent_channel_are_a_cause() {
             }
         }
         assert_eq!(
-            detector.observers.scorer.finish(at(50), &[]).wrong_opinions[0].cause,
+            detector.observers.consequences.scorer.finish(at(50)).wrong_opinions[0].cause,
             cause,
             "{required_channels}"
         );

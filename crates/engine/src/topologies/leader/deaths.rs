@@ -62,7 +62,7 @@ impl Deaths {
         // The leader that it replaces is dead for the cluster, even if this member has never missed
         // it. The member may have restarted since, or have won before its own timeout had expired.
         for replaced in context.succession().dead_leaders().clone() {
-            if !self.dead.contains(replaced) {
+            if replaced != context.me() && !self.dead.contains(replaced) {
                 self.on_leader_lost(context, replaced, silent_since);
             }
         }

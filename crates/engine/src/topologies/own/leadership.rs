@@ -23,6 +23,9 @@ use super::Own;
 use super::node::unknown_reason;
 use crate::protocol::{Context, ElectionRole, NodeId};
 
+/// The engine cannot read the terms of a protocol, so the node that reports last is the leader.
+const ANY_TERM: u64 = 0;
+
 /// The part of one process in the elections.
 pub(super) struct Leadership {
     role: ElectionRole,
@@ -51,9 +54,6 @@ impl Leadership {
         if role == ElectionRole::Leader {
             return self.take_over(own, context);
         }
-        let me = context.me();
-        let now = context.now();
-        context.succession().resign(me, now);
         context.set_election_role(role);
     }
 
@@ -63,7 +63,7 @@ impl Leadership {
         // Only the death of the predecessor is new, so only that becomes an opinion of this node.
         // If there is a detector, all opinions are left to it.
         let me = context.me();
-        let dead_predecessor = context.succession().take_over(me);
+        let dead_predecessor = context.succession().take_over(me, ANY_TERM);
         if let Some(node) = dead_predecessor
             && !own.uses_detector()
         {

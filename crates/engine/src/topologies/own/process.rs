@@ -51,11 +51,6 @@ impl<N: Node> AnyProtocol for Protocol<N> {
     }
 
     fn start(&self, own: &Own, context: &mut dyn Context<Own>) -> Box<dyn AnyProcess> {
-        let me = context.me();
-        let now = context.now();
-        // A new process does not lead, even if the previous one did.
-        context.succession().resign(me, now);
-
         let mut state = HostState::new(context);
         let mut host = Host { context, own, state: &mut state, packet_sent: None };
         Box::new(Process { node: N::start(&self.settings, &mut host), state })

@@ -352,6 +352,7 @@ impl Monitors {
         let mut properties = heartbeat_schedule.properties();
         properties.watches = Watches::Groups(groups);
         properties.authority = self.quorum.authority();
+        properties.needed_to_decide.observers = self.quorum.size;
         properties.reacts_to_opinions = self.quorum.needs_votes();
         // A standby can take over at any time.
         properties.speed.has_exchanges = !self.have_standbys();

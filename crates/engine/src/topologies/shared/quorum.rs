@@ -17,15 +17,8 @@
 //! m1 withdraws its vote    votes: m0        m0 declares n5 alive
 //! ```
 //!
-//! If the vote of m1 had merely expired, n5 would have stayed dead. But the observer does not
-//! remember why votes are missing. So with a quorum of three or more, even a vote "dead" can end
-//! such a verdict:
-//!
-//! ```text
-//! all vote "n5 is dead"    votes: m0, m1, m2    m0 declares n5 dead
-//! the vote of m2 expires   votes: m0, m1        n5 stays dead
-//! m1 repeats its vote      votes: m0, m1        m0 declares n5 alive
-//! ```
+//! If the vote of m1 had merely expired, n5 would have stayed dead. Silence is no sign of life, and
+//! neither is a further vote for "dead".
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -207,7 +200,7 @@ impl Quorum {
             if state.declared_dead.insert(subject) {
                 context.declare_dead(subject);
             }
-        } else if state.declared_dead.remove(&subject) {
+        } else if !dead && state.declared_dead.remove(&subject) {
             context.declare_alive(subject);
         }
     }

@@ -31,7 +31,11 @@ fn a_leader_that_is_replaced_before_it_has_stepped_down_is_declared_dead() {
         let mut successions = 0;
         for TimedEvent { at, event } in &output.event_log.events {
             match *event {
-                Event::ElectionRoleChanged { node, role: ElectionRole::Leader } => {
+                Event::ElectionRoleChanged {
+                    node,
+                    role: ElectionRole::Leader,
+                    is_outdated: false,
+                } => {
                     if let Some(old) = leader.replace(node) {
                         let mut verdicts = history.marked_down(old);
                         let is_declared = verdicts.any(|one| (one.start..=one.end).contains(at));

@@ -2,8 +2,7 @@
 //!
 //! The fast and the plain path of the engine share their rules, so comparing them cannot find a
 //! wrong rule. This judge follows `docs/reference/metrics.md`, and shares no code with the engine.
-//! It looks at all nodes again after each event, which is slow but plain. It knows neither planned
-//! leaves and joins nor the time that a node needs to start.
+//! It looks at all nodes again after each event, which is slow but plain.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,7 +11,9 @@ use hbsim_base::units::{Span, Time};
 use hbsim_engine::control::RunControl;
 use hbsim_engine::event_log::{ActiveFault, Event, EventFilter, TimedEvent};
 use hbsim_engine::outcome::{DurationClass, Outcome};
-use hbsim_engine::protocol::{Authority, ElectionRole, FaultEffect, NodeId, Opinion, Pair};
+use hbsim_engine::protocol::{
+    Authority, Cluster, ElectionRole, FaultEffect, NeededToDecide, NodeId, Opinion, Pair,
+};
 use hbsim_engine::simulation::EngineOutput;
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::single_run::run_in_detail;
@@ -43,6 +44,7 @@ fn compare(seeds: impl IntoIterator<Item = u64>) {
         |has: fn(&Score) -> bool| scores.iter().filter(|one| has(one)).count() * 100 / scores.len();
     assert!(share(|score| score.false_positives > 0) > 30);
     assert!(share(|score| score.crashes.iter().any(|crash| crash.declared.is_some())) > 50);
+    assert!(share(|score| score.known_leaves > 0) > 2);
 }
 
 /// A generated scenario in which nodes also crash and are cut off, often at the same time.
@@ -50,9 +52,7 @@ pub(super) fn with_overlapping_faults(seed: u64) -> Generated {
     const FAULTS: &str = "faults = [
         { kind = 'crash', nodes = 'everybody', mtbf = '2m', for = { kind = 'exponential', mean = '15s' } },
         { kind = 'partition', isolate = 'each', mtbf = '3m', for = { kind = 'exponential', mean = '15s' } }]";
-    let generated = Generated::anywhere(seed)
-        .without_faults(|fault| matches!(fault["kind"].as_str(), Some("leave" | "join")));
-    let generated = generated.changed(&["cluster.startup"], FAULTS).expect("they fit any scenario");
+    let generated = Generated::anywhere(seed).changed(&[], FAULTS).expect("they fit any scenario");
 
     // The generator seldom lets a majority decide, although that has the most rules.
     let by_majority = generated.changed(&[], "topology.verdict_by = 'majority'");
@@ -81,6 +81,8 @@ struct Score {
     durations: Vec<DurationClass>,
     false_downtime: Span,
     undetected_downtime: Span,
+    leaves: u64,
+    known_leaves: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -103,9 +105,12 @@ impl Score {
         });
         let classes = outcome.false_positives_by_duration.iter();
         let durations = classes.flat_map(|((class, _), count)| vec![*class; *count as usize]);
+        let planned = outcome.leaves_and_joins.unwrap_or_default();
         Score {
             durations: durations.collect(),
             crashes: crashes.collect(),
+            leaves: planned.leaves,
+            known_leaves: planned.known.count,
             false_positives: outcome.false_positives,
             false_downtime: Span::from_nanos(outcome.false_downtime_nanos as u64),
             undetected_downtime: Span::from_nanos(outcome.undetected_downtime_nanos as u64),
@@ -115,9 +120,8 @@ impl Score {
 
 #[derive(Clone, Default)]
 struct Node {
-    is_down: bool,
-    hangs: bool,
-    /// Set while it is down or hangs.
+    state: State,
+    /// Set while it is not live.
     failure: Option<Failure>,
     /// The observers that are up and watch it with a detector.
     watchers: BTreeSet<NodeId>,
@@ -134,21 +138,42 @@ struct Node {
     last_event: Option<Time>,
 }
 
+#[derive(Clone, Copy, Default)]
+struct State {
+    is_down: bool,
+    is_killed: bool,
+    is_starting: bool,
+    is_away: bool,
+    has_left: bool,
+    hangs: bool,
+}
+
+impl State {
+    fn is_live(self) -> bool {
+        !(self.is_down || self.is_starting || self.is_away || self.hangs)
+    }
+
+    fn has_crashed(self) -> bool {
+        (self.is_down || self.hangs) && !self.is_away && !self.is_killed
+    }
+}
+
 #[derive(Clone, Copy)]
 struct Failure {
     at: Time,
-    /// It began after the warm-up, and no action caused it.
-    is_crash: bool,
-    was_marked_down: bool,
-    /// The time of a verdict that no late heartbeat can withdraw any more.
-    final_verdict: Option<Time>,
+    /// The state with which it began.
+    state: State,
+    was_already_dead: bool,
+    declared: Option<Time>,
 }
 
 struct Judge {
     authority: Authority,
-    members: u32,
+    cluster: Cluster,
     /// Only the nodes below this number count.
     subjects: u32,
+    needed: NeededToDecide,
+    leader: Option<NodeId>,
     hung_members_vote: bool,
     /// All members watch each other, and the trace does not say so for each pair.
     everybody_watches: bool,
@@ -159,13 +184,54 @@ struct Judge {
     score: Score,
 }
 
+/// Each event is a step, but the faults of one instant are one step together.
+fn steps_of(trace: &[TimedEvent]) -> Vec<Vec<&TimedEvent>> {
+    let mut steps: Vec<Vec<&TimedEvent>> = Vec::new();
+    for next in trace {
+        match steps.last_mut() {
+            Some(step) if continues(step, next) => step.push(next),
+            _ => steps.push(vec![next]),
+        }
+    }
+    steps
+}
+
+/// An action follows its reason, even if no time passes. But if a killed node joins, its absence
+/// and its restart end together.
+fn continues(step: &[&TimedEvent], next: &TimedEvent) -> bool {
+    let (Event::FaultStarted(fault) | Event::FaultEnded(fault)) = &next.event else { return false };
+    let previous = &step[step.len() - 1].event;
+    let is_part_of_join = matches!(previous, Event::FaultEnded(ended)
+        if ended.node == fault.node && matches!(ended.effect, FaultEffect::Leave { .. }));
+    (!fault.by_action || is_part_of_join)
+        && step.iter().all(|earlier| are_simultaneous(earlier, next))
+}
+
+/// A leave, its stop and the join follow each other, even if no time passes.
+fn are_simultaneous(earlier: &TimedEvent, later: &TimedEvent) -> bool {
+    use Event::{FaultEnded, FaultStarted};
+    let (FaultStarted(one) | FaultEnded(one)) = &earlier.event else { return false };
+    let (FaultStarted(other) | FaultEnded(other)) = &later.event else { return false };
+
+    let is_of_leave = |fault: &ActiveFault| {
+        matches!(fault.effect, FaultEffect::Leave { .. } | FaultEffect::Stopped)
+    };
+    let is_next_phase = matches!(earlier.event, FaultStarted(_))
+        && one.node == other.node
+        && is_of_leave(one)
+        && is_of_leave(other);
+    earlier.at == later.at && !is_next_phase
+}
+
 impl Judge {
     fn score(scenario: &Scenario, trace: &[TimedEvent]) -> Score {
         let properties = scenario.topology_properties();
         let cluster = scenario.cluster();
         let mut judge = Judge {
             authority: properties.authority,
-            members: cluster.members,
+            cluster,
+            needed: properties.needed_to_decide,
+            leader: None,
             subjects: scenario.watched_nodes(),
             hung_members_vote: !properties.process.application_sends,
             everybody_watches: properties.has_tables() || properties.detects_failures_itself(),
@@ -176,13 +242,15 @@ impl Judge {
             score: Score::default(),
         };
 
-        for TimedEvent { at, event } in trace {
-            judge.pass_time_until(*at);
-            judge.apply(event);
-            let voters_have_changed =
-                matches!(event, Event::FaultStarted(_) | Event::FaultEnded(_));
-            for node in judge.all_subjects() {
-                judge.follow_votes(node, voters_have_changed);
+        for step in steps_of(trace) {
+            judge.pass_time_until(step[0].at);
+            let before = Vec::from_iter(judge.nodes.iter().map(|node| node.state));
+            for logged in step {
+                judge.apply(&logged.event);
+            }
+            for (node, before) in judge.all_subjects().into_iter().zip(before) {
+                judge.follow_state(node, before);
+                judge.follow_votes(node);
             }
         }
 
@@ -208,7 +276,7 @@ impl Judge {
         for node in &self.nodes[..self.subjects as usize] {
             match (node.failure, node.marked_down_since) {
                 (None, Some(_)) => self.score.false_downtime += measured,
-                (Some(failure), None) if failure.is_crash => {
+                (Some(failure), None) if failure.state.has_crashed() => {
                     self.score.undetected_downtime += measured
                 }
                 _ => (),
@@ -220,24 +288,8 @@ impl Judge {
     fn apply(&mut self, event: &Event) {
         let now = self.now;
         match *event {
-            Event::FaultStarted(ActiveFault {
-                node: Some(node), ref effect, by_action, ..
-            }) => {
-                match effect {
-                    FaultEffect::Crash { .. } => self.crash(node),
-                    FaultEffect::Hang => self.node(node).hangs = true,
-                    _ => return,
-                }
-                self.begin_failure(node, by_action);
-            }
-            Event::FaultEnded(ActiveFault { node: Some(node), ref effect, .. }) => {
-                match effect {
-                    FaultEffect::Crash { .. } => self.restart(node),
-                    FaultEffect::Hang => self.node(node).hangs = false,
-                    _ => return,
-                }
-                self.end_failure(node, Some(now));
-            }
+            Event::FaultStarted(ref fault) => self.set_fault(fault, true),
+            Event::FaultEnded(ref fault) => self.set_fault(fault, false),
             Event::WatchingStarted(pair) => {
                 self.forget(pair);
                 self.node(pair.subject).watchers.insert(pair.observer);
@@ -256,107 +308,90 @@ impl Judge {
             }
             Event::DeclaredDead(pair) => _ = self.node(pair.subject).verdicts.insert(pair.observer),
             Event::DeclaredAlive(pair) => {
-                self.node(pair.subject).verdicts.remove(&pair.observer);
-                self.drop_verdicts_of_crashed(pair.subject);
+                _ = self.node(pair.subject).verdicts.remove(&pair.observer)
             }
-            Event::ElectionRoleChanged { role: ElectionRole::Leader, .. } => {
+            Event::ElectionRoleChanged { node, role: ElectionRole::Leader, is_outdated: false } => {
+                self.leader = Some(node)
+            }
+            Event::ElectionRoleChanged { node, .. } if self.leader == Some(node) => {
+                self.leader = None
+            }
+            _ => (),
+        }
+    }
+
+    fn set_fault(&mut self, fault: &ActiveFault, begins: bool) {
+        let Some(node) = fault.node else { return };
+        let state = &mut self.node(node).state;
+        match fault.effect {
+            FaultEffect::Hang => state.hangs = begins,
+            FaultEffect::Starting => state.is_starting = begins,
+            FaultEffect::Leave { .. } | FaultEffect::NotJoined => {
+                state.is_away = begins;
+                state.has_left = begins && matches!(fault.effect, FaultEffect::Leave { .. });
+                state.is_killed = false;
+            }
+            FaultEffect::Crash { .. } | FaultEffect::Stopped => {
+                let is_killed = begins && fault.by_action;
+                *state = State {
+                    is_down: begins,
+                    is_killed,
+                    is_starting: false,
+                    hangs: false,
+                    ..*state
+                };
+
+                // All that a process believes ends with it.
+                self.leader.take_if(|leader| *leader == node);
                 for subject in self.all_subjects() {
-                    self.make_verdict_final(subject);
-                    self.drop_verdicts_of_crashed(subject);
+                    self.forget(Pair { observer: node, subject });
+                    self.node(subject).watchers.remove(&node);
                 }
             }
             _ => (),
         }
     }
 
-    /// The wrong opinions of a node end with it, unless it was the last observer.
-    fn crash(&mut self, observer: NodeId) {
-        self.node(observer).is_down = true;
-        self.node(observer).hangs = false;
-        for subject in self.all_subjects() {
-            self.keep_detection_by(Pair { observer, subject });
-            let node = self.node(subject);
-            let was_last = node.watchers.remove(&observer) && node.watchers.is_empty();
-            if node.failure.is_none() && !was_last {
-                node.opinions.remove(&observer);
-            }
-        }
-    }
-
-    /// A new process knows nothing.
-    fn restart(&mut self, observer: NodeId) {
-        self.node(observer).is_down = false;
-        for subject in self.all_subjects() {
-            self.forget(Pair { observer, subject });
-        }
-    }
-
     fn forget(&mut self, pair: Pair) {
-        self.keep_detection_by(pair);
         let node = self.node(pair.subject);
         node.opinions.remove(&pair.observer);
         node.verdicts.remove(&pair.observer);
     }
 
-    /// A crash that an observer has detected stays detected if the observer loses what it knows.
-    fn keep_detection_by(&mut self, Pair { observer, subject }: Pair) {
-        let node = self.node(subject);
-        if node.opinions.contains_key(&observer) || node.verdicts.contains(&observer) {
-            self.make_verdict_final(subject);
-        }
-    }
-
-    fn make_verdict_final(&mut self, subject: NodeId) {
-        let node = self.node(subject);
-        if let Some(failure) = &mut node.failure {
-            failure.final_verdict = failure.final_verdict.or(node.marked_down_since);
-        }
-    }
-
-    fn crashed_nodes(&self) -> BTreeSet<NodeId> {
-        let nodes = (0..).map(NodeId).zip(&self.nodes);
-        nodes.filter(|(_, node)| node.is_down).map(|(id, _)| id).collect()
-    }
-
-    fn drop_verdicts_of_crashed(&mut self, subject: NodeId) {
-        let crashed = self.crashed_nodes();
-        self.node(subject).verdicts.retain(|observer| !crashed.contains(observer));
-    }
-
-    /// Overlapping failures of one node count once.
-    fn begin_failure(&mut self, node: NodeId, by_action: bool) {
-        if node.0 >= self.subjects {
-            return;
-        }
-        self.cut_off_false_downtime(node);
+    /// Overlapping failures of one node count once. But a crash that prevents a return is new.
+    fn follow_state(&mut self, id: NodeId, before: State) {
         let at = self.now;
-        let is_crash = !by_action && at >= self.end_of_warmup;
-        let was_marked_down = self.node(node).marked_down_since.is_some();
-        self.node(node).failure.get_or_insert(Failure {
-            at,
-            is_crash,
-            was_marked_down,
-            final_verdict: None,
-        });
+        let Node { state, failure, marked_down_since, .. } = *self.node(id);
+        if let Some(failure) = failure {
+            let was_returning = before.is_starting || !failure.state.has_crashed();
+            if state.is_live() || (state.has_crashed() && was_returning) {
+                self.end_failure(id, Some(at));
+            }
+        }
+
+        if !state.is_live() && self.node(id).failure.is_none() {
+            self.cut_off_false_downtime(id);
+            let was_already_dead = marked_down_since.is_some();
+            let declared = was_already_dead.then_some(at);
+            self.node(id).failure = Some(Failure { at, state, was_already_dead, declared });
+        }
     }
 
     fn end_failure(&mut self, id: NodeId, back: Option<Time>) {
-        let crashed = self.crashed_nodes();
         let node = self.node(id);
-        let Some(Failure { at, is_crash, was_marked_down, final_verdict }) = node.failure.take()
-        else {
+        let Some(Failure { at, state, was_already_dead, declared }) = node.failure.take() else {
             return;
         };
-        let declared = final_verdict.or(node.marked_down_since).map(|time| time.max(at));
         node.falsely_down_since = node.marked_down_since.and(back);
-
-        // Crashed observers can never learn that it is back, so the living ones decide.
-        if self.everybody_watches || !self.node(id).watchers.is_empty() {
-            self.node(id).opinions.retain(|observer, _| !crashed.contains(observer));
+        if at < self.end_of_warmup {
+            return;
         }
-        if is_crash {
-            let was_already_dead = was_marked_down && declared == Some(at);
+
+        if state.has_crashed() {
             self.score.crashes.push(Crash { at, node: id, declared, back, was_already_dead });
+        } else if state.has_left {
+            self.score.leaves += 1;
+            self.score.known_leaves += u64::from(declared.is_some());
         }
     }
 
@@ -370,36 +405,50 @@ impl Judge {
         self.node(node).false_positive = None;
     }
 
+    /// How many of these nodes have a say.
+    fn count_voters(&self, nodes: impl IntoIterator<Item = NodeId>) -> u32 {
+        let states = nodes.into_iter().map(|node| self.nodes[node.0 as usize].state);
+        let can_vote = |state: &State| {
+            !state.is_down && (self.hung_members_vote || !(state.hangs || state.is_starting))
+        };
+        states.filter(can_vote).count() as u32
+    }
+
     fn is_declared_dead(&self, subject: NodeId) -> bool {
         let node = &self.nodes[subject.0 as usize];
-        match self.authority {
-            Authority::FirstObserver => !node.opinions.is_empty(),
-            Authority::Protocol => !node.verdicts.is_empty(),
-            Authority::Majority => {
-                let can_vote = |member: &NodeId| {
-                    let Node { is_down, hangs, .. } = self.nodes[member.0 as usize];
-                    *member != subject && !is_down && (!hangs || self.hung_members_vote)
-                };
-                let voters = Vec::from_iter((0..self.members).map(NodeId).filter(can_vote));
-                if voters.is_empty() {
-                    return node.is_down && node.marked_down_since.is_some();
-                }
-                let votes = voters.iter().filter(|voter| node.opinions.contains_key(voter));
-                2 * votes.count() > voters.len()
+        let others =
+            self.count_voters(self.cluster.all_members().filter(|other| *other != subject));
+        let opinions = self.count_voters(node.opinions.keys().copied());
+        let has_enough_votes = match self.authority {
+            Authority::FirstObserver => opinions > 0,
+            Authority::Majority => 2 * opinions > others,
+            Authority::Protocol => self.count_voters(node.verdicts.clone()) > 0,
+            Authority::Leader => {
+                self.count_voters(self.leader.filter(|leader| node.verdicts.contains(leader))) > 0
             }
-        }
+        };
+
+        let observers =
+            if self.everybody_watches { others } else { self.count_voters(node.watchers.clone()) };
+        let can_decide = if self.authority == Authority::Leader {
+            self.count_voters(self.leader) > 0
+        } else if self.cluster.is_member(subject) {
+            let are_alive =
+                |(count, role)| self.count_voters(self.cluster.nodes_with_role(role)) >= count;
+            observers >= self.needed.observers && self.needed.of_role.is_none_or(are_alive)
+        } else {
+            observers > 0
+        };
+        has_enough_votes || (node.marked_down_since.is_some() && !can_decide)
     }
 
     /// Marks a node down or up.
-    fn follow_votes(&mut self, subject: NodeId, voters_have_changed: bool) {
+    fn follow_votes(&mut self, subject: NodeId) {
         let now = self.now;
         let is_dead = self.is_declared_dead(subject);
         let is_marked_down = self.node(subject).marked_down_since.is_some();
 
         if is_marked_down && !is_dead {
-            if voters_have_changed {
-                self.make_verdict_final(subject);
-            }
             self.node(subject).marked_down_since = None;
             self.node(subject).marked_up_at = Some(now);
             self.node(subject).falsely_down_since = None;
@@ -411,6 +460,9 @@ impl Judge {
             let node = self.node(subject);
             let is_alive = node.failure.is_none();
             node.marked_down_since = Some(now);
+            if let Some(failure) = &mut node.failure {
+                failure.declared.get_or_insert(now);
+            }
             node.falsely_down_since = is_alive.then_some(now);
             if is_new_event {
                 node.last_event = Some(now);
@@ -432,9 +484,7 @@ impl Judge {
         let was_just_down =
             node.marked_up_at.is_some_and(|time| self.now - time <= self.time_to_spread);
 
-        let living =
-            node.opinions.iter().filter(|(observer, _)| !self.nodes[observer.0 as usize].is_down);
-        let votes = Vec::from_iter(living.map(|(_, since)| *since));
+        let votes = Vec::from_iter(node.opinions.values().copied());
         let old = Vec::from_iter(votes.iter().filter(|since| Some(**since) <= node.last_event));
         let has_recent = old.iter().any(|since| self.now - **since <= self.time_to_spread.times(2));
 

@@ -2,13 +2,18 @@
 //! observations are independent.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use hbsim_base::units::Span;
-use hbsim_engine::metrics::RunRecord;
-use hbsim_engine::outcome::WrongOpinionEnd;
+use hbsim_base::units::{Span, Time};
+use hbsim_engine::control::RunControl;
+use hbsim_engine::event_log::{Event, EventFilter};
+use hbsim_engine::outcome::{CrashRecord, Outcome, WrongOpinionEnd};
+use hbsim_engine::protocol::NodeRole;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_in_detail;
 
 use super::answer_table::AnswerTable;
-use super::experiment::{Experiment, between, crash, detection_times, runs};
+use super::experiment::{Experiment, between, crash, runs};
 
 const NODES: u32 = 2000;
 const RUNS: u32 = 25;
@@ -37,32 +42,70 @@ impl Experiment {
     pub(super) fn crashes_by_cycle(&self, history: u32, cycle: f64, wait: f64) -> Crashes {
         let from = f64::from(history) * cycle;
         let to = from + WINDOW * cycle;
-        let records =
-            self.run(NODES, &(runs(RUNS, 0.0, to + wait) + &crash("each", &between(from, to))));
-        let mut times = detection_times(&records);
+        let lines = runs(RUNS, 0.0, to + wait) + &crash("each", &between(from, to));
+        let outcomes = with_last_verdicts(&self.scenario(NODES, &lines));
+        let crashes = outcomes.iter().flat_map(|outcome| &outcome.crashes);
+        let mut times = Vec::from_iter(crashes.map(|crash| detection_time(crash).seconds()));
         times.sort_unstable_by(f64::total_cmp);
         let mean = times.iter().sum::<f64>() / times.len() as f64;
-        Crashes { mean, times, signed: records.iter().flat_map(signed_times).collect() }
+        Crashes { mean, times, signed: outcomes.iter().flat_map(signed_times).collect() }
     }
 }
 
-fn signed_times(run: &RunRecord) -> Vec<f64> {
-    let already_declared = run
-        .outcome
+/// All runs of a scenario in which no node restarts, with detection times as the formulas define
+/// them. Chen's T_D ends with the last verdict, whereas hbsim reports the first.
+pub(super) fn with_last_verdicts(scenario: &Scenario) -> Vec<Outcome> {
+    let cluster = scenario.cluster();
+    let filter = EventFilter {
+        from: Time::ZERO,
+        until: Time::AFTER_ANY_RUN,
+        max_events: usize::MAX,
+        // A global monitor only repeats the opinions of others.
+        selects: Arc::new(move |event| {
+            matches!(event, Event::OpinionChanged(change)
+                if cluster.role(change.pair.observer) != NodeRole::Global)
+        }),
+    };
+
+    let mut outcomes = Vec::new();
+    for run in 0..scenario.replications {
+        let mut output = run_in_detail(scenario, run, Some(filter.clone()), &RunControl::default())
+            .expect("nothing stops it");
+        let history = output.history.expect("a run with a filter keeps its history");
+        let mut last_opinions = BTreeMap::new();
+        for logged in output.event_log.events {
+            last_opinions.insert(logged.event.subject(), logged.at);
+        }
+        for crash in &mut output.outcome.crashes {
+            let last_verdict = history.marked_down(crash.node).last();
+            crash.declared = last_verdict.map(|period| period.start.max(crash.at));
+            crash.first_detected = last_opinions.get(&Some(crash.node)).map(|at| crash.at.max(*at));
+        }
+        outcomes.push(output.outcome);
+    }
+    outcomes
+}
+
+fn detection_time(crash: &CrashRecord) -> Span {
+    crash.detection(crash.declared).expect("every crash is detected")
+}
+
+fn signed_times(outcome: &Outcome) -> Vec<f64> {
+    let already_declared = outcome
         .wrong_opinions
         .iter()
         .filter(|wrong| wrong.ending == WrongOpinionEnd::SubjectCrashed);
     let declared: BTreeMap<_, _> =
         already_declared.map(|wrong| (wrong.pair.subject, wrong.start)).collect();
-    let signed = |crash: &hbsim_engine::outcome::CrashRecord| {
-        let time = crash.detection(crash.declared).expect("every crash is detected");
+    let signed = |crash: &CrashRecord| {
+        let time = detection_time(crash);
         match declared.get(&crash.node) {
             // Otherwise a heartbeat that was still on its way corrected the verdict for a while.
             Some(since) if time == Span::ZERO => -(crash.at - *since).seconds(),
             _ => time.seconds(),
         }
     };
-    run.outcome.crashes.iter().map(signed).collect()
+    outcome.crashes.iter().map(signed).collect()
 }
 
 impl Crashes {

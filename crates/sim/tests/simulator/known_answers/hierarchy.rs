@@ -2,9 +2,11 @@
 //! after its coordinator crashed.
 
 use hbsim_engine::metrics::RunRecord;
+use hbsim_sim::scenario::Scenario;
 use hbsim_test_support::runs::{all_runs, read};
 
 use super::answer_table::AnswerTable;
+use super::crashes::with_last_verdicts;
 use super::experiment::{between, crash, detection_times, runs, s};
 
 /// A scenario with coordinators that are nodes of their own.
@@ -40,10 +42,14 @@ impl Hierarchy {
     }
 
     fn run(&self, lines: &str) -> Vec<RunRecord> {
+        all_runs(&self.scenario(lines))
+    }
+
+    fn scenario(&self, lines: &str) -> Scenario {
         let Hierarchy { seed, intervals: (local, global), topology, uplink, loss, .. } = self;
         let region = |(number, size): (usize, &u32)| format!("r{number:05} = {size}");
         let regions: Vec<String> = self.regions.iter().enumerate().map(region).collect();
-        all_runs(&read(&format!(
+        read(&format!(
             "seed = {seed}\ncluster.regions = {{ {} }}\n\
              topology = {{ kind = 'hierarchical', interval = {}, uplink = {{ interval = {}{uplink} \
              }}{topology} }}\n\
@@ -55,7 +61,7 @@ impl Hierarchy {
             s(*global),
             s(self.timeout),
             s(self.latency),
-        )))
+        ))
     }
 }
 
@@ -152,8 +158,8 @@ fn detection_time_of_the_global_monitor() {
         let to = 14.0 * local;
         let lines =
             runs(40, 0.0, to + timeout + 20.0 * report) + &crash("each", &between(from, to));
-        let records = hierarchy.run(&lines);
-        let crashes = records.iter().flat_map(|run| &run.outcome.crashes).filter_map(|crash| {
+        let outcomes = with_last_verdicts(&hierarchy.scenario(&lines));
+        let crashes = outcomes.iter().flat_map(|outcome| &outcome.crashes).filter_map(|crash| {
             let [coordinator, global] = [crash.first_detected, crash.declared]
                 .map(|time| crash.detection(time).expect("every crash is detected").seconds());
             // A node that was already declared dead shows nothing of the report.
