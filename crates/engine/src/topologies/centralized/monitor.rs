@@ -17,8 +17,8 @@ use crate::topologies::shared::monitors::{MonitorGroupState, MonitorMessage, Mon
 pub(crate) struct Monitor {
     /// What it knows about the other monitors.
     pub(super) group: MonitorGroupState,
-    /// The members that have sent no heartbeat since this monitor took over. They may have missed
-    /// its announcement, so it tells them again.
+    /// The members that have sent no heartbeat since this monitor took over, or since it considered
+    /// them dead. They may be sending to another monitor, so it keeps announcing itself to them.
     silent_members: BTreeSet<NodeId>,
 }
 
@@ -86,10 +86,8 @@ impl Monitor {
     ) {
         config.monitors.on_opinion(Some(&mut self.group), context, subject, opinion);
 
-        // A silent member is told of the takeover one last time. It may be alive, and still send
-        // its heartbeats to the earlier monitor.
-        if opinion == Opinion::Dead && self.silent_members.remove(&subject) {
-            announce_active_monitor(context, subject, context.me());
+        if opinion == Opinion::Dead && config.monitors.have_standbys() {
+            self.silent_members.insert(subject);
         }
     }
 

@@ -295,13 +295,20 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
         second.receive(15_500, N1, Message::Monitor(MonitorMessage::RoleRequest)),
         format!("to n1: {announcement}")
     );
-    assert_eq!(second.opinion(N1, Opinion::Dead), "", "n1 has received the announcement");
-    let output = second.opinion(NodeId(0), Opinion::Dead);
-    assert_eq!(output, format!("to n0: {announcement}"), "n0 may have missed the announcement");
-    let expected = "wake at 26.000000001s for Monitor\nunwatch n0\nunwatch n1";
-    assert_eq!(second.receive(16_000, m0, role(m0)), expected, "m0 has priority");
+
+    assert_eq!(second.opinion(N1, Opinion::Dead), "");
+    second.recorder.now = time(20_000).just_after();
+    second.config.on_timer(&mut second.state, &mut second.recorder, Timer::Monitor.packed());
+    let expected = format!(
+        "wake at 25.000000001s for Monitor\nto m0: {announcement}\nto m2: {announcement}\n\
+         to n0: {announcement}\nto n1: {announcement}"
+    );
+    assert_eq!(second.recorder.take_output(), expected, "n1 may follow another monitor by now");
+
+    let expected = "wake at 31.000000001s for Monitor\nunwatch n0\nunwatch n1";
+    assert_eq!(second.receive(21_000, m0, role(m0)), expected, "m0 has priority");
     assert_eq!(
-        second.receive(16_500, N1, Message::Monitor(MonitorMessage::RoleRequest)),
+        second.receive(21_500, N1, Message::Monitor(MonitorMessage::RoleRequest)),
         "",
         "only the active monitor answers"
     );

@@ -46,31 +46,19 @@ struct ActiveState {
     roster: Roster,
 }
 
-/// What has become of each member since the takeover. It only decides whether reports are complete,
-/// and who gets announcements. The current opinions are in [`ActiveState::dead`].
+/// Which members have neither sent a heartbeat nor timed out since the takeover. It only decides
+/// whether reports are complete, and who gets announcements.
 #[derive(Default)]
 struct Roster {
     /// One for each member of the region.
-    contacts: Vec<Contact>,
-    /// How many of `contacts` are not `Heard`.
-    unheard: u32,
-    /// How many of `contacts` are `Unknown`. Reports are complete when none is.
+    is_unknown: Vec<bool>,
+    /// How many they are. Reports are complete when there is none.
     unknown: u32,
-}
-
-#[derive(Clone, Copy, PartialEq)]
-enum Contact {
-    /// The member has neither sent a heartbeat nor timed out.
-    Unknown,
-    /// The detector has found it dead before its first heartbeat.
-    TimedOut,
-    /// It has sent a heartbeat. This is final, even if it dies later.
-    Heard,
 }
 
 impl Coordinator {
     /// The memory for each member of its region.
-    pub(super) const BYTES_PER_MEMBER: f64 = size_of::<Contact>() as f64;
+    pub(super) const BYTES_PER_MEMBER: f64 = size_of::<bool>() as f64;
 
     /// Starts as active coordinator or as standby.
     pub(super) fn start(
@@ -115,8 +103,8 @@ impl Coordinator {
             return;
         }
 
-        if self.active.roster.unheard > 0 {
-            self.active.roster.record(&self.members, member, Contact::Heard);
+        if self.active.roster.unknown > 0 {
+            self.active.roster.record(&self.members, member);
         }
         context.heartbeat_received(member, sent);
 
@@ -142,7 +130,7 @@ impl Coordinator {
         // From now on, the opinion is its own.
         self.active.inherited.remove(&member);
         if dead {
-            self.active.roster.record(&self.members, member, Contact::TimedOut);
+            self.active.roster.record(&self.members, member);
         }
         self.update_and_report(config, context, Vote { subject: member, dead });
     }
@@ -179,8 +167,7 @@ impl Coordinator {
         };
         self.send_to_globals_and_standbys(context, Message::Report(list));
 
-        // The announcement of the takeover may have been lost.
-        if self.must_announce_to_members && self.active.roster.unheard > 0 {
+        if self.failover_state.is_some() {
             self.announce_to_members(context);
         }
     }
@@ -293,13 +280,19 @@ impl Coordinator {
         self.send_to_coordinators(context, Message::ActiveCoordinator(context.me()));
     }
 
-    /// Tells members that it is active, unless they have sent a heartbeat to it already.
+    /// Tells the members that may be sending their heartbeats to another coordinator that it is
+    /// active: those that seem dead, and those that have been silent since the takeover.
     fn announce_to_members(&self, context: &mut impl Context<Hierarchical>) {
-        let me = context.me();
-        for (member, contact) in self.members.clone().zip(&self.active.roster.contacts) {
-            if *contact != Contact::Heard {
-                context.send(NodeId(member), Message::ActiveCoordinator(me));
+        let mut silent = BTreeSet::from_iter(self.active.dead.iter().copied());
+        if self.must_announce_to_members && self.active.roster.unknown > 0 {
+            for (member, is_unknown) in self.members.clone().zip(&self.active.roster.is_unknown) {
+                if *is_unknown {
+                    silent.insert(NodeId(member));
+                }
             }
+        }
+        for member in silent {
+            context.send(member, Message::ActiveCoordinator(context.me()));
         }
     }
 }
@@ -316,23 +309,16 @@ pub(super) fn adopt_opinion(context: &mut impl Context<Hierarchical>, vote: Vote
 impl Roster {
     fn new(members: &Range<u32>) -> Roster {
         let count = members.end - members.start;
-        Roster { contacts: vec![Contact::Unknown; members.len()], unheard: count, unknown: count }
+        Roster { is_unknown: vec![true; members.len()], unknown: count }
     }
 
     /// Records a heartbeat or a timeout of a member.
-    fn record(&mut self, members: &Range<u32>, member: NodeId, contact: Contact) {
+    fn record(&mut self, members: &Range<u32>, member: NodeId) {
         // A node outside of the region has no entry, and is ignored.
         let Some(position) = member.0.checked_sub(members.start) else { return };
-        let Some(entry) = self.contacts.get_mut(position as usize) else { return };
-        match entry {
-            Contact::Unknown => self.unknown -= 1,
-            Contact::TimedOut => (),
-            Contact::Heard => return,
-        }
-        *entry = contact;
-
-        if contact == Contact::Heard {
-            self.unheard -= 1;
+        let Some(is_unknown) = self.is_unknown.get_mut(position as usize) else { return };
+        if std::mem::take(is_unknown) {
+            self.unknown -= 1;
         }
     }
 }

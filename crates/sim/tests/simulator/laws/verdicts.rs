@@ -52,6 +52,23 @@ fn a_standby_ends_the_verdicts_of_a_dead_monitor() {
     assert_within(&results, FalseDowntime, 7.0 * RUNS..=8.0 * RUNS);
 }
 
+/// The standby takes over during the pause, and is gone when the first node works again.
+#[test]
+fn members_find_back_to_the_active_node() {
+    for (keys, first, standby) in [
+        ("'centralized',monitors=2,redundancy='standby'", "m0", "m1"),
+        ("'hierarchical',groups=2,coordinators=2", "c-0-0", "c-0-1"),
+    ] {
+        let faults = format!(
+            "{{ kind = 'pause', nodes = '{first}', at = '1m', for = '2m' }},
+            {{ kind = 'crash', nodes = '{standby}', at = '2m' }}"
+        );
+        let topology = format!("topology={{kind={keys},interval='1s'}}");
+        let results = five_nodes(&faults, &[&topology, "warmup=4m"]);
+        assert_eq!(results.total(FalseDowntime), 0.0, "{keys}");
+    }
+}
+
 #[test]
 fn nobody_decides_without_a_monitor_a_global_monitor_or_a_quorum() {
     for (keys, lost) in [
