@@ -180,8 +180,14 @@ impl Topology for Gossip {
 
         // Both of these ask for the table of this member.
         if let Message::TableExchange(_) | Message::TableRequest = message {
-            let table = Message::Table(context.store_payload(state.counters.words()));
-            context.send(from, table);
+            let table = context.store_payload(state.counters.words());
+            // Nobody asks a member that has left, so with pull its return would never become known.
+            let has_returned = matches!(message, Message::TableRequest)
+                && self.avoid == ExcludedPartners::Nobody
+                && state.partners.is_excluded(from);
+            let answer =
+                if has_returned { Message::TableExchange(table) } else { Message::Table(table) };
+            context.send(from, answer);
         }
     }
 

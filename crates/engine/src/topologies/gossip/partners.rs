@@ -41,6 +41,10 @@ impl Partners {
         }
     }
 
+    pub(super) fn is_excluded(&self, member: NodeId) -> bool {
+        self.excluded.binary_search(&member.0).is_ok()
+    }
+
     pub(super) fn include_again(&mut self, is_back: impl Fn(NodeId) -> bool) {
         self.excluded.retain(|member| !is_back(NodeId(*member)));
     }

@@ -70,6 +70,15 @@ fn members_find_back_to_the_active_node() {
 }
 
 #[test]
+fn a_member_that_has_left_can_return_to_gossip_that_only_pulls() {
+    let results = five_nodes(
+        "{ kind = 'leave', nodes = 'n0', at = '1m', for = '1m' }",
+        &["topology={kind='gossip',interval='1s',exchange='pull'}", "warmup=3m"],
+    );
+    assert_eq!(results.total(FalseDowntime), 0.0);
+}
+
+#[test]
 fn nobody_decides_without_a_monitor_a_global_monitor_or_a_quorum() {
     for (keys, lost) in [
         ("'centralized'", "m0"),
