@@ -5,6 +5,7 @@ mod definitions;
 mod invariants;
 mod judge;
 mod keys;
+mod laws;
 mod same_world;
 mod shortcuts;
 
