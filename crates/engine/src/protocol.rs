@@ -33,7 +33,7 @@ pub(crate) use exchange::{ClusterView, Exchange, RoundTimes};
 pub use fault::Fault;
 pub(crate) use fault::FaultContext;
 pub(crate) use fault_effect::{
-    BlockedDirection, FaultId, NetworkPartition, PauseEffect, ResumeOrder,
+    BlockedDirection, FaultId, NetworkPartition, PauseEffect, ProcessPart, ResumeOrder,
 };
 pub use fault_effect::{
     Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope,

@@ -50,7 +50,7 @@ use crate::event_log::ProtocolFailure;
 use crate::monitoring::{DetectorId, FailureDetector, MonitoringPolicy, Notification, Tables};
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::prefetch::prefetch;
-use crate::protocol::{Detector, FullTopology, MissedTimers, Pair, PauseScope, Properties};
+use crate::protocol::{Detector, FullTopology, MissedTimers, Pair, ProcessPart, Properties};
 use agenda::NextEvent;
 use busy_nodes::BusyNodes;
 use events::{EventOf, InFlight, PackedTime, ScheduledEvent};
@@ -396,7 +396,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         let state = &mut self.state;
         if state.is_process_paused(observer) {
             let event = ScheduledEvent::DeclareDeaths(detector_id, observer);
-            state.delay(observer, PauseScope::Process, event);
+            state.delay(observer, ProcessPart::Whole, event);
         } else {
             state.detectors[detector_id.index()].declare_deaths(observer, state.now);
             self.notify_observers();
@@ -459,12 +459,12 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             // The timer belongs to a process that has crashed.
             return;
         }
-        let Some(scope) = self.pause_that_delays(node_index, &timer) else {
+        let Some(part) = self.pause_that_delays(node_index, &timer) else {
             return self.expire_unless_busy(node_index, timer, None);
         };
 
         let state = &mut self.state;
-        state.delay(node_index, scope, ScheduledEvent::Timer { node_index, generation, timer });
+        state.delay(node_index, part, ScheduledEvent::Timer { node_index, generation, timer });
         if self.topology.sends_on_timer(&timer) {
             // The pause explains the silence that others will notice.
             state.action_delayed(node_index);
@@ -488,11 +488,11 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     }
 
     /// The pause for which a timer must wait, if there is one.
-    fn pause_that_delays(&self, node_index: NodeIndex, timer: &T::Timer) -> Option<PauseScope> {
+    fn pause_that_delays(&self, node_index: NodeIndex, timer: &T::Timer) -> Option<ProcessPart> {
         let node = &self.nodes[node_index];
-        let scope = self.state.node_states[node_index].pause_that_stops_io()?;
-        let must_wait = scope == PauseScope::Process || self.topology.waits_for_io(node, timer);
-        must_wait.then_some(scope)
+        let part = self.state.node_states[node_index].pause_that_stops_io()?;
+        let must_wait = part == ProcessPart::Whole || self.topology.waits_for_io(node, timer);
+        must_wait.then_some(part)
     }
 
     /// A timer in the ring expires at a node that does not act as usual or has crashed since the
@@ -529,7 +529,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         position: TimerPosition,
     ) {
         let PeriodicTimer { node_index, generation, missed, timer, .. } = periodic_timer;
-        let Some(scope) = self.pause_that_delays(node_index, &timer) else {
+        let Some(part) = self.pause_that_delays(node_index, &timer) else {
             return self.expire_unless_busy(node_index, timer, Some(position));
         };
 
@@ -554,7 +554,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             MissedTimers::All => true,
         };
         if expires_later {
-            state.delay(node_index, scope, ScheduledEvent::Timer { node_index, generation, timer });
+            state.delay(node_index, part, ScheduledEvent::Timer { node_index, generation, timer });
         }
     }
 }

@@ -24,7 +24,9 @@ use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
 use crate::protocol::properties::Process;
-use crate::protocol::{Cluster, FaultEffect, FaultId, NodeId, PauseScope, ResumeOrder};
+use crate::protocol::{
+    Cluster, FaultEffect, FaultId, NodeId, PauseScope, ProcessPart, ResumeOrder,
+};
 pub use condition::StopReason;
 pub(crate) use condition::{Absence, Change, Condition, ProcessState};
 
@@ -164,16 +166,19 @@ impl Truth {
             }
         }
 
+        for &part in condition.paused.iter().flat_map(PauseScope::halted_parts) {
+            condition.halted.insert(part);
+        }
+
         // An application that does no work can halt further parts of its process.
-        condition.halted = condition.paused;
         let is_out_of_service = condition.hangs || condition.is_starting();
-        if is_out_of_service || condition.paused.contains(PauseScope::Application) {
-            condition.halted.insert(PauseScope::Application);
+        if is_out_of_service || condition.halted.contains(ProcessPart::Application) {
+            condition.halted.insert(ProcessPart::Application);
             if is_member && self.process.application_sends {
-                condition.halted.insert(PauseScope::Process);
+                condition.halted.insert(ProcessPart::Whole);
                 condition.is_frozen = is_out_of_service;
             } else if troubles.has_reached_stall_limit {
-                condition.halted.insert(PauseScope::Io);
+                condition.halted.insert(ProcessPart::Io);
             }
         }
         condition
@@ -216,13 +221,13 @@ impl Truth {
 
     /// The nodes that are away as planned, and whose process has stopped.
     pub(crate) fn departed_nodes(&self) -> Vec<NodeId> {
-        self.planned_stops.keys().copied().filter(|node| self.of(*node).is_down()).collect()
+        self.planned_stops.keys().copied().filter(|node| self.of(*node).has_departed()).collect()
     }
 
     /// What a process that is halted now will do first when it resumes. `None` leaves that to the
     /// topology.
     pub(crate) fn resume_order(&self, node: NodeId) -> Option<ResumeOrder> {
-        if !self.of(node).paused.contains(PauseScope::Process) {
+        if !self.of(node).paused.iter().any(|scope| scope.halts(ProcessPart::Whole)) {
             // The application halts it. After a long task, an event loop reads before it looks at
             // its timers.
             return Some(ResumeOrder::MessagesFirst);
@@ -333,7 +338,7 @@ impl Troubles {
         if !condition.is_killed {
             self.kill = None;
         }
-        if !condition.halted.contains(PauseScope::Application) {
+        if !condition.halted.contains(ProcessPart::Application) {
             self.has_reached_stall_limit = false;
         }
     }

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hbsim_base::units::{Span, Time};
 
 use crate::protocol::{
-    Cluster, FaultEffect, FaultEvent, FaultTarget, MonitorLease, NodeId, NodeRole, PauseScope,
+    Cluster, FaultEffect, FaultEvent, FaultTarget, MonitorLease, NodeId, NodeRole,
 };
 
 /// A fault that silences a monitor.
@@ -134,9 +134,7 @@ fn silenced_node(target: FaultTarget, effect: &FaultEffect) -> Option<NodeId> {
             _ => None,
         },
         (FaultTarget::Node(node), FaultEffect::Crash { .. }) => Some(node),
-        (FaultTarget::Node(node), FaultEffect::Pause(pause))
-            if pause.scope != PauseScope::Application =>
-        {
+        (FaultTarget::Node(node), FaultEffect::Pause(pause)) if !pause.scope.keeps_heartbeats() => {
             Some(node)
         }
         _ => None,

@@ -10,7 +10,8 @@ use hbsim_base::units::{Span, Time};
 
 use super::{FaultReadContext, FaultSchedule};
 use crate::protocol::{
-    Cluster, Fault, FaultContext, FaultEffect, FaultEvent, PauseEffect, PauseScope, ResumeOrder,
+    Cluster, Fault, FaultContext, FaultEffect, FaultEvent, PauseEffect, PauseScope, ProcessPart,
+    ResumeOrder,
 };
 
 hbsim_base::table! {
@@ -36,10 +37,10 @@ impl Pause {
     }
 
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        if self.scope == PauseScope::Application {
+        if self.scope.halts(ProcessPart::Application) {
             context.restrict_to_applications(&mut self.schedule.nodes, table);
         }
-        if self.scope != PauseScope::Process && table.has("on_resume") {
+        if !self.scope.halts(ProcessPart::Whole) && table.has("on_resume") {
             let reason = "timers keep running unless the whole process is paused";
             table.report("on_resume", reason, "leave on_resume out, or write scope = \"process\"");
         }
@@ -52,7 +53,7 @@ impl Pause {
 
     /// Whether the thread that sends and receives heartbeats keeps running.
     pub fn keeps_heartbeats(&self) -> bool {
-        self.scope == PauseScope::Application
+        self.scope.keeps_heartbeats()
     }
 }
 

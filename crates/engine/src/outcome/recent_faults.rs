@@ -17,7 +17,7 @@ use hbsim_base::units::{Span, Time};
 use super::measurement::Measurement;
 use super::run_outcome::Cause;
 use crate::network::partitions::Partitions;
-use crate::protocol::{NodeId, Pair, PauseScope};
+use crate::protocol::{NodeId, Pair, ProcessPart};
 use crate::truth::Change;
 
 /// A pause counts from this share of an interval. Shorter ones happen all the time, and delay a
@@ -78,7 +78,7 @@ impl RecentFaults {
         let shortest_pause = self.interval.fraction(SHORTEST_PAUSE_IN_INTERVALS);
         let member = &mut self.members[change.node.index()];
         // If the application gossips itself, its stall halts the whole process, too.
-        if change.after.halted.iter().any(|scope| scope != PauseScope::Application) {
+        if change.after.halted.iter().any(|part| part != ProcessPart::Application) {
             member.paused_since.get_or_insert(now);
         } else if member.paused_since.take().is_some_and(|since| now - since >= shortest_pause) {
             member.resumed = Some(now);

@@ -169,12 +169,10 @@ impl FaultEffect {
 
     /// Whether the application does no work, while the rest of the process runs.
     pub fn stalls_application(&self) -> bool {
-        matches!(
-            self,
-            FaultEffect::Hang
-                | FaultEffect::Starting
-                | FaultEffect::Pause(PauseEffect { scope: PauseScope::Application, .. })
-        )
+        match self {
+            FaultEffect::Pause(pause) => pause.scope.halts(ProcessPart::Application),
+            _ => matches!(self, FaultEffect::Hang | FaultEffect::Starting),
+        }
     }
 
     /// The only channel that it affects, if it leaves the others alone.
@@ -229,7 +227,7 @@ pub struct PauseEffect {
     pub(crate) on_resume: Option<ResumeOrder>,
 }
 
-/// Which part of a process is paused.
+/// The kinds of pauses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PauseScope {
@@ -242,9 +240,41 @@ pub enum PauseScope {
 }
 
 impl PauseScope {
-    /// If several parts resume at once, they do so in this order.
     pub(crate) const ALL: [PauseScope; 3] =
         [PauseScope::Io, PauseScope::Process, PauseScope::Application];
+
+    /// All that such a pause does follows from this.
+    pub(crate) fn halted_parts(self) -> &'static [ProcessPart] {
+        match self {
+            PauseScope::Process => &[ProcessPart::Whole],
+            PauseScope::Application => &[ProcessPart::Application],
+            PauseScope::Io => &[ProcessPart::Io],
+        }
+    }
+
+    pub(crate) fn halts(self, part: ProcessPart) -> bool {
+        self.halted_parts().contains(&part)
+    }
+
+    /// Whether the thread that sends and receives heartbeats keeps running.
+    pub(crate) fn keeps_heartbeats(self) -> bool {
+        self.halted_parts() == [ProcessPart::Application]
+    }
+}
+
+/// What can stand still, because of a pause, a hang or a start. The event loop keeps a queue of
+/// waiting events for each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ProcessPart {
+    Whole,
+    Application,
+    Io,
+}
+
+impl ProcessPart {
+    /// If several parts resume at once, they do so in this order.
+    pub(crate) const ALL: [ProcessPart; 3] =
+        [ProcessPart::Io, ProcessPart::Whole, ProcessPart::Application];
 }
 
 /// What a process does first when it resumes.

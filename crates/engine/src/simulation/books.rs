@@ -13,7 +13,7 @@ use super::events::ScheduledEvent;
 use super::node_state::NodeState;
 use crate::history::{History, Status};
 use crate::node_order::{NodeIndex, NodeOrder};
-use crate::protocol::{Detector, FaultEffect, FaultId, FullTopology, NodeId, PauseScope};
+use crate::protocol::{Detector, FaultEffect, FaultId, FullTopology, NodeId, ProcessPart};
 use crate::truth::Truth;
 
 /// Panics if the books do not balance, which is a bug in the engine.
@@ -64,8 +64,8 @@ fn check_nodes(node_states: &[NodeState], node_order: &NodeOrder, truth: &Truth)
         let node = node_order.node_at(node_index);
         let condition = truth.of(node);
         assert_eq!(node_state.is_up(), !condition.is_down(), "{node:?}");
-        for scope in PauseScope::ALL {
-            assert_eq!(node_state.has(scope.into()), condition.halted.contains(scope), "{node:?}");
+        for part in ProcessPart::ALL {
+            assert_eq!(node_state.has(part.into()), condition.halted.contains(part), "{node:?}");
         }
     }
 }

@@ -28,7 +28,7 @@ use crate::load::{Backlogs, Load, Work};
 use crate::monitoring::evidence;
 use crate::network::MissingReason;
 use crate::node_order::NodeIndex;
-use crate::protocol::{Detector, FullTopology, PauseScope};
+use crate::protocol::{Detector, FullTopology, ProcessPart};
 
 /// A task does not wait for less work than this many seconds. Sums of requests are not exact.
 const NEGLIGIBLE_SECONDS: f64 = 1e-3;
@@ -225,7 +225,7 @@ pub(super) fn handle_served_tasks(
 ) {
     let event = ScheduledEvent::BacklogServed(node_index);
     if run.state.node_states[node_index].has(NodeFlag::ApplicationPaused) {
-        return run.state.delay(node_index, PauseScope::Application, event);
+        return run.state.delay(node_index, ProcessPart::Application, event);
     }
     if run.state.delay_if_io_stopped(node_index, event) {
         return;

@@ -4,7 +4,7 @@
 //! The *generation* of a node counts its crashes, and so tells its processes apart. A timer that
 //! was set in generation 0 is ignored if it expires after a restart, in generation 1.
 
-use crate::protocol::PauseScope;
+use crate::protocol::ProcessPart;
 use crate::truth::{Change, Condition};
 
 /// The generation of the process that starts with the run.
@@ -47,12 +47,12 @@ pub(crate) enum NodeFlag {
     SharesBacklog = 128,
 }
 
-impl From<PauseScope> for NodeFlag {
-    fn from(scope: PauseScope) -> NodeFlag {
-        match scope {
-            PauseScope::Process => NodeFlag::Paused,
-            PauseScope::Application => NodeFlag::ApplicationPaused,
-            PauseScope::Io => NodeFlag::IoBlocked,
+impl From<ProcessPart> for NodeFlag {
+    fn from(part: ProcessPart) -> NodeFlag {
+        match part {
+            ProcessPart::Whole => NodeFlag::Paused,
+            ProcessPart::Application => NodeFlag::ApplicationPaused,
+            ProcessPart::Io => NodeFlag::IoBlocked,
         }
     }
 }
@@ -93,8 +93,8 @@ impl NodeState {
     }
 
     /// The pause that keeps the process from sending and receiving, if there is one.
-    pub(crate) fn pause_that_stops_io(&self) -> Option<PauseScope> {
-        [PauseScope::Process, PauseScope::Io].into_iter().find(|scope| self.has((*scope).into()))
+    pub(crate) fn pause_that_stops_io(&self) -> Option<ProcessPart> {
+        [ProcessPart::Whole, ProcessPart::Io].into_iter().find(|part| self.has((*part).into()))
     }
 
     /// Whether the process is running.
@@ -107,8 +107,8 @@ impl NodeState {
     pub(crate) fn follow(&mut self, change: Change) {
         self.set(NodeFlag::Down, change.after.is_down());
         self.set(NodeFlag::RefusesConnections, change.after.refuses_connections());
-        for scope in PauseScope::ALL {
-            self.set(scope.into(), change.after.halted.contains(scope));
+        for part in ProcessPart::ALL {
+            self.set(part.into(), change.after.halted.contains(part));
         }
         if change.begins(Condition::is_down) {
             self.generation_and_flags += 1 << GENERATION_SHIFT;

@@ -8,7 +8,7 @@ use rustc_hash::FxHashMap;
 use crate::node_order::NodeIndex;
 use crate::protocol::ResumeOrder;
 
-/// The nodes that have a pause of one scope, such as the whole process. `E` is an event.
+/// The nodes that have one part halted, such as the whole process. `E` is an event.
 pub(super) struct PausedNodes<E> {
     /// Only `books` iterates over this map, so its order cannot affect results. A `BTreeMap` for
     /// each topology would take much longer to compile.
@@ -76,7 +76,7 @@ impl<E> PausedNodes<E> {
         self.by_node.remove(&node_index).expect("the node is paused")
     }
 
-    /// A pause of another scope, `earlier`, has ended. If the node is still paused here, the events
+    /// The pause of another part, `earlier`, has ended. If the node is still paused here, the events
     /// that waited in `earlier` move to the front of those that wait here.
     pub(super) fn take_over(&mut self, node_index: NodeIndex, earlier: &mut PausedNode<E>) {
         if let Some(paused_node) = self.by_node.get_mut(&node_index) {

@@ -14,13 +14,13 @@ use super::tcp::Tcp;
 use crate::event_log::MessageStep;
 use crate::monitoring::evidence;
 use crate::node_order::NodeIndex;
-use crate::protocol::{Detector, FullTopology, PauseScope};
+use crate::protocol::{Detector, FullTopology, ProcessPart};
 use crate::truth::Change;
 
 /// A part of a node runs again, and has yet to handle what has waited.
 pub(super) struct EndedPause<T: FullTopology> {
     pub node_index: NodeIndex,
-    pub scope: PauseScope,
+    pub part: ProcessPart,
     pub waited: PausedNode<EventOf<T>>,
 }
 
@@ -34,16 +34,13 @@ pub(super) fn follow<T: FullTopology>(
     let node_index = state.node_order.index_of(node);
     let now = state.now;
 
-    for scope in after.halted.iter().filter(|scope| !before.halted.contains(*scope)) {
-        let resume_order = if scope == PauseScope::Process {
-            state.facts.truth().resume_order(node)
-        } else {
-            None
-        };
-        state.faults.paused(scope).pause(node_index, resume_order, now);
+    for part in after.halted.iter().filter(|part| !before.halted.contains(*part)) {
+        let resume_order =
+            if part == ProcessPart::Whole { state.facts.truth().resume_order(node) } else { None };
+        state.faults.paused(part).pause(node_index, resume_order, now);
 
         let process = &state.properties.process;
-        if scope == PauseScope::Application
+        if part == ProcessPart::Application
             && !process.application_sends
             && let Some(limit) = process.stall_limit
         {
@@ -51,22 +48,22 @@ pub(super) fn follow<T: FullTopology>(
         }
     }
 
-    for scope in before.halted.iter().filter(|scope| !after.halted.contains(*scope)) {
-        let mut waited = run.state.faults.paused(scope).resume(node_index);
+    for part in before.halted.iter().filter(|part| !after.halted.contains(*part)) {
+        let mut waited = run.state.faults.paused(part).resume(node_index);
         if after.is_down() {
             discard(run, waited);
             continue;
         }
 
-        if scope == PauseScope::Io {
+        if part == ProcessPart::Io {
             // If the whole process is paused, too, the events go on waiting for that pause.
             run.state.faults.paused_processes.take_over(node_index, &mut waited);
-        } else if scope == PauseScope::Process {
+        } else if part == ProcessPart::Whole {
             for detector in &mut run.state.detectors {
                 detector.observers.pause_guards.observer_resumed(node_index, waited.since, now);
             }
         }
-        ended.push(EndedPause { node_index, scope, waited });
+        ended.push(EndedPause { node_index, part, waited });
     }
     run.state.pauses_changed();
 }

@@ -19,7 +19,7 @@ use crate::event_log::MessageStep;
 use crate::network::MissingReason;
 use crate::network::receive_queue::{Admission, ReceiveQueue, UNLIMITED_CAPACITY, WaitTimes};
 use crate::node_order::NodeIndex;
-use crate::protocol::{Detector, FaultId, FullTopology, Latency, PauseScope, RandomPurpose};
+use crate::protocol::{Detector, FaultId, FullTopology, Latency, ProcessPart, RandomPurpose};
 
 /// The lower half of the number of a planned fault counts its occurrences. The upper half
 /// identifies the fault in the scenario.
@@ -230,7 +230,7 @@ pub(super) fn finish_handling(
     if state.node_states[node_index].has(NodeFlag::ApplicationPaused)
         && state.needs_application(&in_flight.message)
     {
-        wait_for_paused_receiver(state, channel, in_flight, PauseScope::Application);
+        wait_for_paused_receiver(state, channel, in_flight, ProcessPart::Application);
     } else {
         state.log_message(channel, &in_flight, MessageStep::Received);
         run.process_message(channel, in_flight);

@@ -12,7 +12,7 @@ use super::sending::packet_from_host;
 use super::state::SimulationState;
 use crate::event_log::MessageStep;
 use crate::network::{Delivery, FIRST_CHANNEL, MissingReason};
-use crate::protocol::{ConnectionEvent, Detector, DisconnectPolicy, FullTopology, PauseScope};
+use crate::protocol::{ConnectionEvent, Detector, DisconnectPolicy, FullTopology, ProcessPart};
 
 /// A message is at the host of its receiver. It `arrived` there now, or earlier if it has waited
 /// behind the requests of clients or for the end of a pause.
@@ -56,10 +56,10 @@ pub(super) fn message_reached_host<T: FullTopology>(
         return send_refusal(state, in_flight);
     }
 
-    if !is_for_host && let Some(scope) = receiver.pause_that_stops_io() {
-        wait_for_paused_receiver(state, channel, in_flight, scope);
+    if !is_for_host && let Some(part) = receiver.pause_that_stops_io() {
+        wait_for_paused_receiver(state, channel, in_flight, part);
     } else if is_for_application && receiver.has(NodeFlag::ApplicationPaused) {
-        wait_for_paused_receiver(state, channel, in_flight, PauseScope::Application);
+        wait_for_paused_receiver(state, channel, in_flight, ProcessPart::Application);
     } else if !is_for_host && receiver.has(NodeFlag::QueuesMessages) {
         run.receive_queues.enqueue(state, channel, in_flight, arrived);
     } else {
@@ -73,9 +73,9 @@ pub(super) fn wait_for_paused_receiver<T: FullTopology>(
     state: &mut SimulationState<'_, T, impl Detector>,
     channel: u8,
     in_flight: InFlight<T::Message>,
-    scope: PauseScope,
+    part: ProcessPart,
 ) {
-    state.delay(in_flight.to, scope, ScheduledEvent::Arrival { channel, in_flight });
+    state.delay(in_flight.to, part, ScheduledEvent::Arrival { channel, in_flight });
     state.report_missing(&in_flight, MissingReason::ReceiverPaused);
     state.log_message(channel, &in_flight, MessageStep::ReceiverPaused);
 }

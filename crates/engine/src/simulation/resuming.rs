@@ -13,21 +13,21 @@ use super::paused_nodes::PausedNode;
 use super::pauses::{EndedPause, leave_at_stall_limit};
 use super::reception::{message_reached_host, process_refusal};
 use crate::node_order::{IndexPair, NodeIndex};
-use crate::protocol::{Detector, FullTopology, PauseScope, ResumeOrder};
+use crate::protocol::{Detector, FullTopology, ProcessPart, ResumeOrder};
 
 /// A node handles what was due during its pause.
 pub(super) fn resume<T: FullTopology>(
     run: &mut EventLoop<'_, T, impl Detector>,
-    EndedPause { node_index, scope, waited }: EndedPause<T>,
+    EndedPause { node_index, part, waited }: EndedPause<T>,
 ) {
     let PausedNode { since, resume_order, delayed_events, .. } = waited;
-    let resume_order = match scope {
+    let resume_order = match part {
         // The node's timers went on while it could not read, so they are ahead of the messages.
-        PauseScope::Io => ResumeOrder::TimersFirst,
+        ProcessPart::Io => ResumeOrder::TimersFirst,
         _ => resume_order.unwrap_or(run.state.properties.process.on_resume),
     };
 
-    if scope == PauseScope::Process {
+    if part == ProcessPart::Whole {
         let pause_length = run.state.now - since;
         run.act(node_index, |topology, node, context| {
             topology.on_resumed(node, context, pause_length, resume_order)
@@ -44,7 +44,7 @@ pub(super) fn resume<T: FullTopology>(
     }
 
     handle_delayed_events(run, &delayed_events, resume_order, ResumeStep::BeforeChecks);
-    if scope == PauseScope::Process {
+    if part == ProcessPart::Whole {
         run_missed_checks(run, node_index, since);
     }
     for step in [ResumeStep::Verdicts, ResumeStep::Timers, ResumeStep::Rest] {

@@ -12,7 +12,7 @@ use crate::event_log::MessageStep;
 use crate::network::packets::exceeds_datagram;
 use crate::network::{Delivery, FIRST_CHANNEL, MessageKey, MissingReason, SendAttempt, Transport};
 use crate::node_order::NodeIndex;
-use crate::protocol::{Detector, FullTopology, PauseScope};
+use crate::protocol::{Detector, FullTopology, ProcessPart};
 
 /// Sends a message in the usual case: one UDP channel, no partition, no event log.
 ///
@@ -83,7 +83,7 @@ pub(super) fn hold_back<T: FullTopology>(
 ) {
     add_payload_reference(state, &in_flight);
     state.action_delayed(in_flight.from);
-    state.delay(in_flight.from, PauseScope::Io, ScheduledEvent::Departure(in_flight));
+    state.delay(in_flight.from, ProcessPart::Io, ScheduledEvent::Departure(in_flight));
 }
 
 /// Sends a message that was held back, unless its sender has another pause.

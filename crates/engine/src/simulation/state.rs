@@ -28,7 +28,7 @@ use crate::node_order::{IndexPair, NodeIndex, NodeOrder};
 use crate::outcome::message_counts::MessageCounts;
 use crate::protocol::payloads::Payloads;
 use crate::protocol::{
-    Detector, FaultEffect, FaultEvent, FaultId, FullTopology, NodeId, PauseScope, Properties,
+    Detector, FaultEffect, FaultEvent, FaultId, FullTopology, NodeId, ProcessPart, Properties,
     Succession,
 };
 use crate::run_facts::RunFacts;
@@ -93,11 +93,11 @@ impl<T: FullTopology> ActiveFaults<'_, T> {
     }
 
     /// The nodes of which this part is paused.
-    pub(super) fn paused(&mut self, scope: PauseScope) -> &mut PausedNodes<EventOf<T>> {
-        match scope {
-            PauseScope::Process => &mut self.paused_processes,
-            PauseScope::Application => &mut self.paused_applications,
-            PauseScope::Io => &mut self.paused_io,
+    pub(super) fn paused(&mut self, part: ProcessPart) -> &mut PausedNodes<EventOf<T>> {
+        match part {
+            ProcessPart::Whole => &mut self.paused_processes,
+            ProcessPart::Application => &mut self.paused_applications,
+            ProcessPart::Io => &mut self.paused_io,
         }
     }
 }
@@ -345,15 +345,15 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
 
     /// If the process is paused or cannot send and receive, delays an event and returns true.
     pub(super) fn delay_if_io_stopped(&mut self, node_index: NodeIndex, event: EventOf<T>) -> bool {
-        let Some(scope) = self.node_states[node_index].pause_that_stops_io() else { return false };
-        self.delay(node_index, scope, event);
+        let Some(part) = self.node_states[node_index].pause_that_stops_io() else { return false };
+        self.delay(node_index, part, event);
         true
     }
 
     /// Delays an event until this part of a node resumes.
     #[inline]
-    pub(super) fn delay(&mut self, node_index: NodeIndex, scope: PauseScope, event: EventOf<T>) {
-        self.faults.paused(scope).delay(node_index, event, self.now);
+    pub(super) fn delay(&mut self, node_index: NodeIndex, part: ProcessPart, event: EventOf<T>) {
+        self.faults.paused(part).delay(node_index, event, self.now);
     }
 
     /// A paused node delays or skips something that it should do now.

@@ -1,6 +1,6 @@
 //! What is true of one node at one instant.
 
-use crate::protocol::{NodeId, PauseScope};
+use crate::protocol::{NodeId, PauseScope, ProcessPart};
 
 /// The condition of a node. The default is that of a healthy one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -16,7 +16,7 @@ pub(crate) struct Condition {
     pub paused: Scopes,
     /// All parts that stand still. For example, a hang halts the application, and if that sends the
     /// heartbeats, it halts the whole process.
-    pub halted: Scopes,
+    pub halted: Parts,
     /// Whether its protocol stands still because the application hangs or starts. Unlike a paused
     /// node, it then takes no part in decisions.
     pub is_frozen: bool,
@@ -79,6 +79,11 @@ impl Condition {
         (self.is_down() || self.hangs) && self.absence.is_none() && !self.is_killed
     }
 
+    /// Whether the node is away as planned, and its process has stopped.
+    pub(crate) fn has_departed(self) -> bool {
+        self.absence.is_some() && self.is_down()
+    }
+
     /// Whether the node can observe, vote and lead.
     #[inline]
     pub(crate) fn takes_part(self) -> bool {
@@ -117,7 +122,7 @@ impl Change {
     }
 }
 
-/// A set of parts of a process, with one bit for each.
+/// A set of kinds of pauses, with one bit for each.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Scopes(u8);
 
@@ -132,5 +137,23 @@ impl Scopes {
 
     pub(crate) fn iter(self) -> impl Iterator<Item = PauseScope> {
         PauseScope::ALL.into_iter().filter(move |scope| self.contains(*scope))
+    }
+}
+
+/// A set of parts of a process, with one bit for each.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Parts(u8);
+
+impl Parts {
+    pub(crate) fn contains(self, part: ProcessPart) -> bool {
+        self.0 & (1 << part as u8) != 0
+    }
+
+    pub(super) fn insert(&mut self, part: ProcessPart) {
+        self.0 |= 1 << part as u8;
+    }
+
+    pub(crate) fn iter(self) -> impl Iterator<Item = ProcessPart> {
+        ProcessPart::ALL.into_iter().filter(move |part| self.contains(*part))
     }
 }

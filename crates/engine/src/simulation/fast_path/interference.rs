@@ -9,9 +9,7 @@ use std::collections::BTreeMap;
 use hbsim_base::units::Time;
 
 use crate::node_order::{NodeIndex, NodeOrder};
-use crate::protocol::{
-    DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope, Properties,
-};
+use crate::protocol::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget, Properties};
 
 /// The times at which faults start or end.
 pub(super) struct FaultTimes {
@@ -58,7 +56,7 @@ impl FaultTimes {
 
             match target_and_effect {
                 Some((_, FaultEffect::Pause(pause)))
-                    if pause.scope == PauseScope::Application && !needs_application => {}
+                    if pause.scope.keeps_heartbeats() && !needs_application => {}
                 Some((FaultTarget::Node(node), effect)) if !affects_other_nodes(effect) => {
                     times.of_nodes.push((node_order.index_of(*node), *time));
                 }
