@@ -286,7 +286,9 @@ fn time_to_detect(scenario: &Scenario) -> f64 {
         return scale.longest_timeout + properties.time_to_spread(scenario.cluster()).seconds();
     }
     let time_between_heartbeats = scale.gap;
-    scale.longest_timeout + time_between_heartbeats
+    // A leader can wait longer for its followers than they wait for it.
+    let of_detector = scenario.detector_silence().map_or(0.0, |silence| silence.max.seconds());
+    scale.longest_timeout.max(of_detector) + time_between_heartbeats
 }
 
 /// What sentences call the failures of a scenario.

@@ -141,8 +141,12 @@ fn diagnose(
         _ => topic,
     };
     let (number, kind) = topic.find_incident(outcome, run)?;
-    let incident = Incident { scenario, run, number, kind, outcome, history };
-    let events = simulate(Some(incident.event_filter()))?.event_log;
+    let mut incident = Incident { scenario, run, number, kind, outcome, history };
+    let details = simulate(Some(incident.event_filter()))?;
+    let events = details.event_log;
+    if let IncidentKind::Crash(_) = kind {
+        incident.history = details.history.as_ref();
+    }
 
     let mut settings = Settings::of(input.document()?, input.input_files())?;
     settings.allows_warnings = true;

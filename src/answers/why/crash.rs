@@ -32,8 +32,10 @@ pub(super) fn explain_crash(
     let crash_count = incident.outcome.crashes.len();
     let hangs = context.subject_hangs(crash.at);
     let noun = noun(crash, context);
+    let mut answer = crash_text(crash, &context.subject_name(), hangs, incident.outcome.end);
+    answer.extend(marked_up_text(incident, crash));
     IncidentReport {
-        answer: crash_text(crash, &context.subject_name(), hangs, incident.outcome.end),
+        answer,
         title: format!("{}: {noun} {} of {crash_count}", incident.run_label(), incident.number),
         explanation: match crash.declared {
             Some(declared) if declared > crash.at => detection_paragraphs(crash, declared, context),
@@ -42,6 +44,23 @@ pub(super) fn explain_crash(
         time_origin: Some((noun, crash.at)),
         ..IncidentReport::default()
     }
+}
+
+/// Says when the failed node first counted as alive again, if it did.
+fn marked_up_text(incident: &Incident<'_>, crash: &CrashRecord) -> Option<String> {
+    let declared = crash.declared?;
+    let end = crash.restarted.unwrap_or(incident.outcome.end);
+    let mut verdicts =
+        incident.history?.marked_down(crash.node).skip_while(|period| period.end < declared);
+    let from = verdicts.next()?.end;
+    let until = verdicts.next().map_or(end, |period| period.start.min(end));
+    (from < until).then(|| {
+        format!(
+            " But from {} to {}, it counted as alive again.",
+            format_time(from),
+            format_time(until)
+        )
+    })
 }
 
 /// What sentences call this failure.
@@ -94,7 +113,17 @@ fn detection_paragraphs(
     }
 
     let mut detection = Detection { crash, context, steps: Vec::new(), reached: crash.at };
-    detection.add_all_steps(first_detected, declared);
+    detection.add_steps_until_verdict(first_detected, declared);
+    let longest = detection.steps.iter().max_by_key(|step| step.duration);
+    let advice = longest.map(|step| step.advice.clone());
+
+    // These steps come after the verdict, so to shorten them would not help.
+    if let Some(majority) = crash.majority_detected {
+        detection.add(majority, "until a majority of observers had detected it", "");
+    }
+    if let Some(all) = crash.all_detected {
+        detection.add(all, "until all observers had detected it", "");
+    }
 
     let mut texts = Vec::new();
     for step in &detection.steps {
@@ -102,10 +131,7 @@ fn detection_paragraphs(
         texts.push(format!("{} {verb}{}", format_duration(step.duration), step.name));
     }
     paragraphs.push(format!("After {start}, {}.", texts.join(", then ")));
-
-    if let Some(longest) = detection.steps.into_iter().max_by_key(|step| step.duration) {
-        paragraphs.push(longest.advice);
-    }
+    paragraphs.extend(advice);
     paragraphs
 }
 
@@ -165,8 +191,8 @@ impl Detection<'_> {
 
     /// Adds every possible step in order, given when the first observer detected the crash, and
     /// when the cluster declared the node dead. Usually, only a few of the steps take any time.
-    fn add_all_steps(&mut self, first_detected: Time, declared: Time) {
-        let CrashRecord { at: crashed, majority_detected, all_detected, .. } = *self.crash;
+    fn add_steps_until_verdict(&mut self, first_detected: Time, declared: Time) {
+        let crashed = self.crash.at;
         let context = self.context;
 
         // A detection may have to wait until the node is watched.
@@ -187,7 +213,7 @@ impl Detection<'_> {
             self.add_protocol_steps(first_detected);
         }
 
-        // Finally, the cluster comes to its verdict, and the other observers follow.
+        // Finally, the cluster comes to its verdict.
         if let Some(decidable) = self.crash.decidable_again {
             let name = "until enough observers were alive to decide";
             self.add(decidable, name, "Most of it passed while nobody could decide.");
@@ -204,12 +230,6 @@ impl Detection<'_> {
             _ => "Most of it passed before the node that decides for the cluster declared it dead.",
         };
         self.add(declared, "until it was declared dead for the cluster", advice);
-        if let Some(majority) = majority_detected {
-            self.add(majority, "until a majority of observers had detected it", dissemination);
-        }
-        if let Some(all) = all_detected {
-            self.add(all, "until all observers had detected it", dissemination);
-        }
     }
 
     /// Adds the steps until a detector declared the node dead. Its timeout ran from `since` to
@@ -385,11 +405,24 @@ fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String
             "{reason} The heartbeats of {subject} continue while it hangs. Only a deep check \
              finds it: cluster.heartbeats_by = \"application\"."
         )
-    } else if let Timeout::Fixed(timeout) = scenario.timeout() {
-        format!("{reason} The timeout is {timeout}.")
     } else {
-        reason
+        let pause = paused_observer_text(crash, context).unwrap_or_default();
+        match scenario.timeout() {
+            Timeout::Fixed(timeout) => format!("{reason} The timeout is {timeout}.{pause}"),
+            _ => format!("{reason}{pause}"),
+        }
     }
+}
+
+/// Names a pause of the observer that lasted beyond the end of the crash.
+fn paused_observer_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> Option<String> {
+    let observer = context.observer?;
+    let end = crash.restarted.unwrap_or(Time::ZERO + context.scenario.duration);
+    let pause =
+        context.last_fault(observer, end, |effect| matches!(effect, FaultEffect::Pause(_)))?;
+    let name = context.name(observer);
+    (pause.until >= end)
+        .then(|| format!(" Its observer {name} had been paused since {}.", format_time(pause.from)))
 }
 
 /// Names a lost quorum, or the crash of the one machine that decides. `None` if neither is the case.
