@@ -62,7 +62,7 @@ pub(crate) enum Finding {
     LongUnnoticed {
         seconds: f64,
     },
-    /// A dead node counted as alive for far longer than the timeout, and no detection time shows it.
+    /// A dead node counted as alive far longer than the timeout, and no detection time shows it.
     Overlooked {
         seconds: f64,
     },

@@ -56,7 +56,7 @@ pub(crate) struct Incident<'a> {
     pub kind: IncidentKind<'a>,
     /// The outcome of the run.
     pub outcome: &'a Outcome,
-    /// What happened to its nodes. A wrong opinion does not need that if the first observer decides.
+    /// What happened to its nodes. Not needed for an opinion that is a verdict by itself.
     pub history: Option<&'a History>,
 }
 

@@ -162,7 +162,8 @@ impl Scorer {
         now: Time,
     ) {
         self.causes.condition_changed(change, now);
-        self.failures.condition_changed(change, self.wrong_opinions.opinions(), verdicts, now);
+        let opinions = self.wrong_opinions.opinions();
+        self.failures.condition_changed(change, watched, opinions, verdicts, now);
         self.false_positives.condition_changed(change, &self.causes, verdicts, now);
         self.wrong_opinions.condition_changed(change, now);
         self.uptime.condition_changed(change, verdicts, now);

@@ -17,12 +17,12 @@
 mod deciders;
 mod votes;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 use crate::protocol::{Authority, FollowedMembers, NodeId, NodeMap, NodeRole, Pair, Properties};
 use crate::run_facts::RunFacts;
-use crate::truth::{Change, Condition};
+use crate::truth::Change;
 use deciders::Deciders;
 use votes::Votes;
 
@@ -32,6 +32,8 @@ pub(crate) struct Verdicts {
     followed: Rc<FollowedMembers>,
     pub deciders: Deciders,
     pub votes: Votes,
+    /// The subjects against which each frozen node votes. These votes count again when it works.
+    frozen_votes: BTreeMap<NodeId, BTreeSet<NodeId>>,
     by_subject: Vec<Verdict>,
     /// All nodes that have ever voted. Others can crash without a search for their votes.
     voters: NodeMap<()>,
@@ -75,6 +77,7 @@ impl Verdicts {
             followed: Rc::clone(&facts.followed),
             deciders: Deciders::new(facts.clone(), properties),
             votes,
+            frozen_votes: BTreeMap::new(),
             by_subject: vec![Verdict::default(); properties.subjects(cluster) as usize],
             voters: NodeMap::table(),
             outdated: Vec::new(),
@@ -110,15 +113,12 @@ impl Verdicts {
     #[inline]
     fn has_enough_votes(&self, subject: NodeId) -> bool {
         let has_voted = |observer| self.votes.contains(Pair { observer, subject });
-        let needed = match self.authority {
-            Authority::Leader => return self.deciders.leader.is_some_and(has_voted),
-            Authority::Majority => majority_of(self.deciders.members_besides(subject)),
-            Authority::FirstObserver | Authority::Protocol => 1,
-        };
-
-        let Some(spare_votes) = self.votes.count(subject).checked_sub(needed) else { return false };
-        let of_frozen_nodes = self.deciders.frozen.iter().filter(|node| has_voted(**node));
-        of_frozen_nodes.count() as u32 <= spare_votes
+        let count = self.votes.count(subject);
+        match self.authority {
+            Authority::Leader => self.deciders.leader.is_some_and(has_voted),
+            Authority::Majority => count >= majority_of(self.deciders.members_besides(subject)),
+            Authority::FirstObserver | Authority::Protocol => count > 0,
+        }
     }
 
     /// Other nodes than before decide about a subject.
@@ -136,14 +136,23 @@ impl Verdicts {
     pub(crate) fn vote(&mut self, pair: Pair, is_dead: bool) {
         // Nobody decides about a coordinator, for example.
         let Some(&verdict) = self.by_subject.get(pair.subject.index()) else { return };
-        if is_dead {
-            self.voters.get_or_default(pair.observer);
-            self.votes.insert(pair);
-        } else {
-            self.votes.remove(pair);
-        }
+        self.set_vote(pair, is_dead);
         if is_dead != verdict.is_marked_down {
             self.update(pair.subject);
+        }
+    }
+
+    #[inline]
+    fn set_vote(&mut self, pair: Pair, is_dead: bool) {
+        // Even a frozen node learns who is away when its process starts.
+        match self.frozen_votes.get_mut(&pair.observer) {
+            Some(subjects) if is_dead => _ = subjects.insert(pair.subject),
+            Some(subjects) => _ = subjects.remove(&pair.subject),
+            None if is_dead => {
+                self.voters.get_or_default(pair.observer);
+                self.votes.insert(pair);
+            }
+            None => self.votes.remove(pair),
         }
     }
 
@@ -178,8 +187,10 @@ impl Verdicts {
     /// An observer forgets a subject, because it begins to watch it (1), ceases to (-1), or begins
     /// anew (0).
     pub(crate) fn watching_changed(&mut self, pair: Pair, difference: i32) {
-        self.votes.remove(pair);
-        self.deciders.watching_changed(pair, difference);
+        self.set_vote(pair, false);
+        if !self.frozen_votes.contains_key(&pair.observer) {
+            self.deciders.watching_changed(pair.subject, difference);
+        }
         self.deciders_changed(pair.subject);
     }
 
@@ -192,13 +203,19 @@ impl Verdicts {
         self.are_all_outdated |=
             self.authority == Authority::Majority || self.deciders.are_scarce(observer);
 
+        // Take the votes of the node away, and give them back unless its process has ended.
+        let mut subjects = self.frozen_votes.remove(&observer).unwrap_or_default();
         if self.voters.contains(observer) {
-            for subject in self.votes.subjects_of(observer) {
-                self.outdated.push(subject);
-                if change.begins(Condition::is_down) {
-                    self.votes.remove(Pair { observer, subject });
-                }
-            }
+            subjects.extend(self.votes.subjects_of(observer));
+        }
+        if change.after.is_frozen {
+            self.frozen_votes.insert(observer, BTreeSet::new());
+        }
+        for subject in subjects {
+            let pair = Pair { observer, subject };
+            self.votes.remove(pair);
+            self.set_vote(pair, !change.after.is_down());
+            self.outdated.push(subject);
         }
     }
 

@@ -425,7 +425,7 @@ fn paused_observer_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> O
         .then(|| format!(" Its observer {name} had been paused since {}.", format_time(pause.from)))
 }
 
-/// Names a lost quorum, or the crash of the one machine that decides. `None` if neither is the case.
+/// Names a lost quorum, or the crash of the one machine that decides. `None` if it is neither.
 fn lost_deciders_text(context: &IncidentContext<'_>) -> Option<String> {
     /// More names would not be read.
     const MAX_NAMES: usize = 3;

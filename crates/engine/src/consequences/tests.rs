@@ -251,7 +251,8 @@ fn the_first_heartbeat_sent_before_the_verdict_says_how_late_it_is() {
         for (sent, arrived) in heartbeats {
             run.consequences.scorer.heartbeat_from_dead(pair(0, 0), at(*sent), at(*arrived));
         }
-        run.consequences.scorer.heartbeat_from_dead(pair(1, 0), at(1), at(16)); // This observer trusts the node.
+        // This observer trusts the node.
+        run.consequences.scorer.heartbeat_from_dead(pair(1, 0), at(1), at(16));
         assert_eq!(
             run.finish(20).wrong_opinions[0].late,
             late.map(Span::from_secs),

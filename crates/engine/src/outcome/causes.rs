@@ -86,7 +86,7 @@ impl Causes {
         let truth = self.measurement.facts.truth();
 
         if let Some(recent_faults) = &self.recent_faults {
-            // In gossip, a fault or a restart matters until later heartbeats have had time to spread.
+            // In gossip, a fault or a restart matters until later heartbeats could have spread.
             let recent_from = self.measurement.spreading_since(now);
             let has_restarted = |node| truth.last_started(node) > recent_from;
             let is_starting = evidence.is_since_start

@@ -22,6 +22,10 @@ pub(super) struct Failures {
     open: NodeMap<Box<Failure>>,
     /// The failed nodes that some of their observers have detected, but not yet all.
     spreading: BTreeSet<NodeId>,
+    /// The nodes whose observers have changed at this instant.
+    outdated: Vec<NodeId>,
+    /// Whether that applies to all of `spreading`.
+    are_all_outdated: bool,
     /// The nodes that have joined but are still marked down, and since when.
     joining: BTreeMap<NodeId, Time>,
 
@@ -60,6 +64,8 @@ impl Failures {
             measurement: measurement.clone(),
             open: NodeMap::table(),
             spreading: BTreeSet::new(),
+            outdated: Vec::new(),
+            are_all_outdated: false,
             joining: BTreeMap::new(),
             crashes: Vec::new(),
             leaves_and_joins: LeavesAndJoins::default(),
@@ -71,6 +77,7 @@ impl Failures {
     pub(super) fn condition_changed(
         &mut self,
         change: Change,
+        watched: &[NodeId],
         opinions: &Opinions,
         verdicts: &Verdicts,
         now: Time,
@@ -83,9 +90,13 @@ impl Failures {
             for subject in opinions.considered_dead_by(node) {
                 if let Some(failure) = self.open.get_mut(subject) {
                     failure.informed += difference;
-                    self.spreading.insert(subject);
+                    self.outdated.push(subject);
                 }
             }
+            self.outdated.extend(watched);
+            let Measurement { properties, cluster, .. } = &self.measurement;
+            self.are_all_outdated |= !properties.watches.are_individual()
+                || !properties.counted_subjects(*cluster, node).is_empty();
         }
         if !self.measurement.is_subject(node) || (before.is_live() && after.is_live()) {
             return;
@@ -93,7 +104,11 @@ impl Failures {
 
         // If a node breaks when it was about to return, that is a failure of its own.
         if let Some(failure) = self.open.get(node) {
-            let was_returning = before.is_starting() || failure.kind != FailureKind::Crash;
+            // But a start without heartbeats does not interrupt a detection.
+            let is_being_detected = failure.record.declared.is_none()
+                && self.measurement.properties.process.needs_application();
+            let was_returning =
+                failure.kind != FailureKind::Crash || (before.is_starting() && !is_being_detected);
             if after.is_live() || (was_returning && change.begins(Condition::is_broken)) {
                 self.close(node, Some(now), now);
             }
@@ -113,10 +128,13 @@ impl Failures {
 
     fn begin(&mut self, change: Change, opinions: &Opinions, verdicts: &Verdicts, now: Time) {
         let node = change.node;
-        let kind = match change.after.absence {
-            None if change.after.is_broken() => FailureKind::Crash,
+        // A node that leaves only stops afterwards. So if it is down already, it has crashed.
+        let after = change.after;
+        let kind = match after.absence {
+            Some(Absence::NotJoined) => FailureKind::NotCounted,
+            _ if (after.is_down() || after.hangs) && !after.is_killed => FailureKind::Crash,
             Some(Absence::Left) => FailureKind::Leave,
-            None | Some(Absence::NotJoined) => FailureKind::NotCounted,
+            None => FailureKind::NotCounted,
         };
         let already_declared = verdicts.is_marked_down(node);
         let record = CrashRecord {
@@ -128,9 +146,7 @@ impl Failures {
         // Observers that have wrongly considered the node dead are right from now on.
         let mut informed = opinions.considering_dead(node);
         informed.retain(|observer| self.measurement.facts.truth().of(*observer).takes_part());
-        if !informed.is_empty() {
-            self.spreading.insert(node);
-        }
+        self.outdated.push(node);
 
         let count_from = self.measurement.options.count_from;
         let failure = Failure {
@@ -214,7 +230,10 @@ impl Failures {
 
     /// Observers may have failed, so that those who know are a majority now.
     pub(super) fn settle(&mut self, verdicts: &Verdicts, now: Time) {
-        for node in self.spreading.clone() {
+        if std::mem::take(&mut self.are_all_outdated) {
+            self.outdated.extend(&self.spreading);
+        }
+        while let Some(node) = self.outdated.pop() {
             self.note_spread(node, verdicts, now);
         }
     }

@@ -1,8 +1,8 @@
 //! What nodes do when a member leaves, has not joined yet, or starts.
 //!
 //! An *absence* lasts from the announcement of a leave until the node joins again. During the
-//! *drain*, the old process still runs. A node that has not joined yet is absent, too, but announces
-//! nothing. The truth keeps track of these phases.
+//! *drain*, the old process still runs. A node that has not joined yet is absent, too, but
+//! announces nothing. The truth keeps track of these phases.
 
 use hbsim_base::units::Span;
 

@@ -237,6 +237,11 @@ impl<T: FullTopology, D: Detector> NodeInfo for NodeContext<'_, '_, T, D> {
 impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     fn watch(&mut self, subject: NodeId) {
         self.state.tell_detectors(self.index_pair(subject), FailureDetector::watch);
+
+        // Like a new process, a standby that takes over gets the list of the present members.
+        if self.state.facts.truth().of(subject).has_departed() {
+            self.subject_left(subject, Time::ZERO);
+        }
     }
 
     fn unwatch(&mut self, subject: NodeId) {

@@ -76,8 +76,8 @@ impl<E> PausedNodes<E> {
         self.by_node.remove(&node_index).expect("the node is paused")
     }
 
-    /// The pause of another part, `earlier`, has ended. If the node is still paused here, the events
-    /// that waited in `earlier` move to the front of those that wait here.
+    /// The pause of another part, `earlier`, has ended. If the node is still paused here, the
+    /// events that waited in `earlier` move to the front of those that wait here.
     pub(super) fn take_over(&mut self, node_index: NodeIndex, earlier: &mut PausedNode<E>) {
         if let Some(paused_node) = self.by_node.get_mut(&node_index) {
             paused_node.delayed_events.splice(..0, earlier.delayed_events.drain(..));

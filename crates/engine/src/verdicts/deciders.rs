@@ -1,8 +1,6 @@
 //! Who takes part in decisions at present, and whether those are enough.
 
-use std::collections::BTreeSet;
-
-use crate::protocol::{Cluster, NeededToDecide, NodeId, NodeRole, Pair, Properties};
+use crate::protocol::{Cluster, NeededToDecide, NodeId, NodeRole, Properties};
 use crate::run_facts::RunFacts;
 use crate::truth::{Change, Condition};
 
@@ -15,8 +13,6 @@ pub(crate) struct Deciders {
     by_role: [u32; NodeRole::ALL.len()],
     /// How many of them watch each subject. Empty if any node can have an opinion of any other.
     watchers: Vec<u32>,
-    /// These nodes remember their votes, which only count again when the nodes work.
-    pub(super) frozen: BTreeSet<NodeId>,
     /// The leader, if it has the authority.
     pub(super) leader: Option<NodeId>,
 }
@@ -32,7 +28,6 @@ impl Deciders {
             needed: properties.needed_to_decide,
             by_role: NodeRole::ALL.map(|role| cluster.range(role).len() as u32),
             watchers: vec![0; watched as usize],
-            frozen: BTreeSet::new(),
             leader: None,
         }
     }
@@ -78,11 +73,9 @@ impl Deciders {
         }
     }
 
-    /// An observer begins (1) or ceases (-1) to watch a subject.
-    pub(super) fn watching_changed(&mut self, pair: Pair, difference: i32) {
-        if !self.frozen.contains(&pair.observer) {
-            add(&mut self.watchers[pair.subject.index()], difference);
-        }
+    /// An observer that takes part begins (1) or ceases (-1) to watch a subject.
+    pub(super) fn watching_changed(&mut self, subject: NodeId, difference: i32) {
+        add(&mut self.watchers[subject.index()], difference);
     }
 
     /// A node has a new condition. Until now, it has watched these subjects.
@@ -91,12 +84,6 @@ impl Deciders {
         add(&mut self.by_role[self.cluster.role(change.node) as usize], difference);
         for subject in watched {
             add(&mut self.watchers[subject.index()], difference);
-        }
-
-        if change.after.is_frozen {
-            self.frozen.insert(change.node);
-        } else {
-            self.frozen.remove(&change.node);
         }
     }
 }

@@ -156,6 +156,11 @@ impl State {
     fn has_crashed(self) -> bool {
         (self.is_down || self.hangs) && !self.is_away && !self.is_killed
     }
+
+    /// If a crash and a leave begin together, the crash counts.
+    fn begins_crash(self) -> bool {
+        State { is_away: self.is_away && !self.has_left, ..self }.has_crashed()
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -175,6 +180,7 @@ struct Judge {
     needed: NeededToDecide,
     leader: Option<NodeId>,
     hung_members_vote: bool,
+    starts_are_silent: bool,
     /// All members watch each other, and the trace does not say so for each pair.
     everybody_watches: bool,
     time_to_spread: Span,
@@ -234,6 +240,7 @@ impl Judge {
             leader: None,
             subjects: scenario.watched_nodes(),
             hung_members_vote: !properties.process.application_sends,
+            starts_are_silent: properties.process.needs_application(),
             everybody_watches: properties.has_tables() || properties.detects_failures_itself(),
             time_to_spread: properties.time_to_spread(cluster),
             end_of_warmup: Time::ZERO + scenario.warmup,
@@ -276,7 +283,7 @@ impl Judge {
         for node in &self.nodes[..self.subjects as usize] {
             match (node.failure, node.marked_down_since) {
                 (None, Some(_)) => self.score.false_downtime += measured,
-                (Some(failure), None) if failure.state.has_crashed() => {
+                (Some(failure), None) if failure.state.begins_crash() => {
                     self.score.undetected_downtime += measured
                 }
                 _ => (),
@@ -363,7 +370,9 @@ impl Judge {
         let at = self.now;
         let Node { state, failure, marked_down_since, .. } = *self.node(id);
         if let Some(failure) = failure {
-            let was_returning = before.is_starting || !failure.state.has_crashed();
+            let is_still_silent = self.starts_are_silent && failure.declared.is_none();
+            let was_returning =
+                (before.is_starting && !is_still_silent) || !failure.state.begins_crash();
             if state.is_live() || (state.has_crashed() && was_returning) {
                 self.end_failure(id, Some(at));
             }
@@ -387,7 +396,7 @@ impl Judge {
             return;
         }
 
-        if state.has_crashed() {
+        if state.begins_crash() {
             self.score.crashes.push(Crash { at, node: id, declared, back, was_already_dead });
         } else if state.has_left {
             self.score.leaves += 1;
@@ -484,7 +493,8 @@ impl Judge {
         let was_just_down =
             node.marked_up_at.is_some_and(|time| self.now - time <= self.time_to_spread);
 
-        let votes = Vec::from_iter(node.opinions.values().copied());
+        let valid = node.opinions.iter().filter(|(voter, _)| self.count_voters([**voter]) > 0);
+        let votes = Vec::from_iter(valid.map(|(_, since)| *since));
         let old = Vec::from_iter(votes.iter().filter(|since| Some(**since) <= node.last_event));
         let has_recent = old.iter().any(|since| self.now - **since <= self.time_to_spread.times(2));
 

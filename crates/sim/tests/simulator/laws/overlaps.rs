@@ -75,3 +75,18 @@ fn a_message_passes_a_degraded_switch_once() {
     let sent = results.total(MessagesSent);
     assert_within(&results, MessagesLost, 0.095 * sent..=0.105 * sent);
 }
+
+#[test]
+fn a_second_fault_does_not_shorten_a_detection() {
+    for second in [
+        "{ kind = 'crash', nodes = 'n0', at = '64s', for = '1ms' }",
+        "{ kind = 'leave', nodes = 'n0', at = '60s', for = '4s' }",
+    ] {
+        let faults =
+            format!("{{ kind = 'crash', nodes = 'n0', at = '60s', for = '1s' }}, {second}");
+        let results =
+            five_nodes(&faults, &["cluster={nodes=5,startup='10s',heartbeats_by='application'}"]);
+        assert_within(&results, Crashes, 20.0..=20.0);
+        assert_within(&results, DetectionMean, 4.0..=5.1);
+    }
+}

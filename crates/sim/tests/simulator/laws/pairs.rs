@@ -91,6 +91,7 @@ fn can_have(topology: &str, target: &str, kind: Kind) -> bool {
     }
 }
 
+#[expect(clippy::print_stdout, reason = "the figure for the documents")]
 fn check(cases: Vec<Case>) {
     let count = cases.len();
     let checked = on_all_cores(cases, |(topology, faults @ [first, second])| {

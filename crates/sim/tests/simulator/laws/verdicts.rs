@@ -141,3 +141,20 @@ fn clients_do_not_follow_the_winner_of_a_past_term() {
     let scenario = built_in::read("etcd-raft", &["warmup=3m", "network.latency=40ms", faults]);
     assert_within(&Estimates::of(&first_runs(&scenario, 200)), FailedRequests, 0.0..=0.0);
 }
+
+#[test]
+fn a_standby_sends_no_requests_to_a_node_that_has_left() {
+    let faults =
+        "{ kind = 'leave', nodes = 'n0', at = '10s' }, { kind = 'crash', nodes = 'm0', at = '1m' }";
+    let changes =
+        ["topology.monitors=2", "topology.redundancy=standby", "clients.rate=100/s", "warmup=30s"];
+    assert_eq!(five_nodes(faults, &changes).total(FailedRequests), 0.0);
+}
+
+#[test]
+fn a_split_brain_ends_when_one_side_hangs() {
+    let faults = "{ kind = 'partition', isolate = 'n0', at = '10s' },
+        { kind = 'hang', nodes = 'n0', at = '20s' }";
+    let changes = ["topology={kind='peers',interval='1s'}", "cluster.heartbeats_by=application"];
+    assert_within(&five_nodes(faults, &changes), SplitBrain, 5.0 * RUNS..=6.0 * RUNS);
+}
