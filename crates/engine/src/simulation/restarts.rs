@@ -74,7 +74,10 @@ impl<'a> Restarts<'a> {
         node: NodeId,
     ) {
         if is_marked_down(state, node) {
-            self.too_slow.insert(node);
+            // If it has crashed since, its start was not the problem.
+            if !state.facts.truth().of(node).is_broken() {
+                self.too_slow.insert(node);
+            }
             self.request(state, node);
         }
     }

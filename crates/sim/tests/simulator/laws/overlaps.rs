@@ -90,3 +90,12 @@ fn a_second_fault_does_not_shorten_a_detection() {
         assert_within(&results, DetectionMean, 4.0..=5.1);
     }
 }
+
+#[test]
+fn a_crash_in_the_initial_delay_is_no_restart_loop() {
+    let faults = "{ kind = 'leave', nodes = 'n0', at = '10s', for = '10s' },
+        { kind = 'crash', nodes = 'n0', at = '22s' }";
+    let results = five_nodes(faults, &["actions.restart.takes=5s", "verdict.initial_delay=10s"]);
+    assert_within(&results, Restarts, 20.0..=20.0);
+    assert_within(&results, RepeatedRestarts, 0.0..=0.0);
+}
