@@ -41,7 +41,8 @@ struct Subject {
     end: Option<Time>,
     /// Why it was marked down although it is live.
     reason: Option<Reason>,
-    is_open_false_positive: bool,
+    /// When the false positive began that has yet to be counted.
+    open_false_positive: Option<Time>,
     falsely_down_since: Option<Time>,
     /// How many false positives about it have been counted. Only a sample needs that.
     count: u64,
@@ -79,7 +80,7 @@ impl FalsePositives {
             let subject = self.subjects.get_or_default(node);
             subject.start = now;
             subject.reason = is_live.then(|| causes.of_false_positive(node, verdicts, now));
-            subject.is_open_false_positive = is_live && self.measurement.counts(now);
+            subject.open_false_positive = (is_live && self.measurement.counts(now)).then_some(now);
         } else if self.measurement.facts.records_events() {
             self.flickers.insert((node, now));
         }
@@ -121,8 +122,7 @@ impl FalsePositives {
             && since < count_from
             && count_from < now
         {
-            subject.start = since;
-            subject.is_open_false_positive = true;
+            subject.open_false_positive = Some(since);
         }
         self.count_if_open(node);
         self.end_downtime(node, now);
@@ -130,14 +130,12 @@ impl FalsePositives {
 
     fn count_if_open(&mut self, node: NodeId) {
         let subject = self.subjects.get_or_default(node);
-        if !std::mem::take(&mut subject.is_open_false_positive) {
-            return;
-        }
+        let Some(start) = subject.open_false_positive.take() else { return };
         subject.count += 1;
 
         let Reason { cause, is_at_start } = subject.reason.unwrap_or_default();
         let duration = match subject.end {
-            Some(end) => DurationClass::of(end - subject.start),
+            Some(end) => DurationClass::of(end - start),
             None => DurationClass::NotCorrected,
         };
         let weight = self.measurement.weight_of(node);
@@ -145,8 +143,8 @@ impl FalsePositives {
         if is_at_start {
             self.at_start += weight;
         }
-        if self.first.is_none_or(|first| (subject.start, node) < first) {
-            self.first = Some((subject.start, node));
+        if self.first.is_none_or(|first| (start, node) < first) {
+            self.first = Some((start, node));
         }
     }
 
