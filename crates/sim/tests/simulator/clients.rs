@@ -487,7 +487,9 @@ fn false_downtime_nanos(output: &EngineOutput, warmup: Time) -> u128 {
             });
             if has(|status| *status == Status::MarkedDown)
                 && !is_draining
-                && !has(|status| matches!(status, Status::Crashed { .. } | Status::Hung))
+                && !has(|status| {
+                    matches!(status, Status::Crashed { .. } | Status::Hung | Status::Starting)
+                })
             {
                 nanos += u128::from((part[1] - part[0]).nanos());
             }
