@@ -54,7 +54,7 @@ pub(crate) struct Setting {
 pub(crate) type Check = Result<(), String>;
 
 impl Setting {
-    fn with(&self, faults: &[Fault], settings: &[&str]) -> Scenario {
+    pub(crate) fn with(&self, faults: &[Fault], settings: &[&str]) -> Scenario {
         let numbered = (self.own_faults..).zip(faults);
         let faults = Vec::from_iter(numbered.map(|(at, fault)| format!("faults.{at}={fault}")));
         let mut changes = settings.to_vec();

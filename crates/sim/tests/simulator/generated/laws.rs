@@ -39,7 +39,7 @@ fn check(seeds: impl IntoIterator<Item = u64>) {
         faults.sort_by_key(|fault| fault.start);
         must_hold(setting.past_does_not_change(&faults[..FAULTS - 1], faults[FAULTS - 1]));
 
-        let Some(quiet) = quiet_variant(generated) else { return false };
+        let Some(quiet) = quiet_variant(generated, &faults) else { return false };
         must_hold(setting_of(&quiet).everything_heals(&faults, &LATE));
         true
     });
@@ -83,9 +83,14 @@ fn draw_faults(generated: &Generated) -> Vec<Fault> {
 
 /// The scenario without its own faults, its packet loss and its actions. `None` if observers still
 /// make mistakes, because then there is damage that no fault has caused.
-fn quiet_variant(generated: &Generated) -> Option<Generated> {
+fn quiet_variant(generated: &Generated, faults: &[Fault]) -> Option<Generated> {
     let removed = ["faults", "conditions", "actions", "clients", "network.between_regions"];
     let quiet = generated.changed(&removed, "")?.without_loss();
-    let outcome = first_run(&quiet.with_settings(["duration=1h"].into_iter())).outcome;
+
+    // Gossip that is sent to the dead is wasted, so the survivors make more mistakes by chance.
+    let is_gossip = quiet.scenario.topology.kind() == "gossip";
+    let lasting =
+        Vec::from_iter(faults.iter().copied().filter(|fault| is_gossip && fault.end == NEVER));
+    let outcome = first_run(&setting_of(&quiet).with(&lasting, &["duration=1h"])).outcome;
     (outcome.wrong_opinion_nanos == 0 && outcome.false_downtime_nanos == 0).then_some(quiet)
 }
