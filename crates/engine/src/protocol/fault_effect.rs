@@ -262,7 +262,7 @@ impl PauseScope {
     }
 }
 
-/// What can stand still, because of a pause, a hang or a start. The event loop keeps a queue of
+/// A part that a pause, a hang or a start can halt. The event loop keeps a queue of
 /// waiting events for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ProcessPart {

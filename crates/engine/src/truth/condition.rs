@@ -14,10 +14,10 @@ pub(crate) struct Condition {
     pub hangs: bool,
     /// The scopes of its pauses.
     pub paused: Scopes,
-    /// All parts that stand still. For example, a hang halts the application, and if that sends the
+    /// All parts that do not run. For example, a hang halts the application, and if that sends the
     /// heartbeats, it halts the whole process.
     pub halted: Parts,
-    /// Whether its protocol stands still because the application hangs or starts. Unlike a paused
+    /// Whether its protocol does not run because the application hangs or starts. Unlike a paused
     /// node, it then takes no part in decisions.
     pub is_frozen: bool,
 }
