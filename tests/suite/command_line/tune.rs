@@ -464,8 +464,7 @@ fn with_any_goal_the_longest_logged_pause_must_be_survived() {
     }
 }
 
-/// Late heartbeats withdraw verdicts, so 400 crashes leave the upper limit of the p99 far above the
-/// goal.
+/// A late heartbeat delays a detection by up to 3 s, so the p99 is hard to estimate.
 #[test]
 fn a_goal_that_can_be_met_is_met_in_spite_of_heavy_jitter() {
     let reply = |number: u32| {

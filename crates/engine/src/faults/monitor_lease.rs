@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hbsim_base::units::{Span, Time};
 
 use crate::protocol::{
-    Cluster, FaultEffect, FaultEvent, FaultTarget, MonitorLease, NodeId, NodeRole,
+    Cluster, FaultContext, FaultEffect, FaultEvent, FaultTarget, MonitorLease, NodeId, NodeRole,
 };
 
 /// A fault that silences a monitor.
@@ -32,7 +32,7 @@ pub fn apply_monitor_lease(
     cluster: Cluster,
 ) {
     let ends = FaultEvent::end_times(plan);
-    let silenced_at = silenced_nodes_by_start(plan);
+    let silenced = nodes_silenced_together(plan);
 
     // A monitor loses its role in two ways: it is cut off for so long that it exits, or a successor
     // replaces it.
@@ -51,7 +51,9 @@ pub fn apply_monitor_lease(
         }
         // What silences all nodes at once, as a fault of their switch does, silences the
         // successors, too.
-        if silenced_at[&start].len() < cluster.nodes() as usize {
+        if silenced[&(FaultContext::fault_index_of(fault_id), start)].len()
+            < cluster.nodes() as usize
+        {
             with_successor.entry(node).or_default().push(fault);
         }
     }
@@ -109,12 +111,13 @@ fn faults_in_long_silences(
     found
 }
 
-/// For each time at which faults begin, the nodes that these faults silence.
-fn silenced_nodes_by_start(plan: &[(Time, FaultEvent)]) -> BTreeMap<Time, BTreeSet<NodeId>> {
+/// For each fault of the scenario and each time at which it begins, the nodes that it silences.
+fn nodes_silenced_together(plan: &[(Time, FaultEvent)]) -> BTreeMap<(u64, Time), BTreeSet<NodeId>> {
     let mut silenced: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
     for (start, event) in plan {
-        if let FaultEvent::Begin { target, effect, .. } = event {
-            silenced.entry(*start).or_default().extend(silenced_node(*target, effect));
+        if let FaultEvent::Begin { fault_id, target, effect } = event {
+            let fault = FaultContext::fault_index_of(*fault_id);
+            silenced.entry((fault, *start)).or_default().extend(silenced_node(*target, effect));
         }
     }
     silenced

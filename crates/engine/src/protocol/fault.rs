@@ -63,6 +63,11 @@ impl FaultContext {
         self.with_fault_index(occurrence as u64)
     }
 
+    /// The position in the scenario of the fault to which an occurrence belongs.
+    pub(crate) fn fault_index_of(fault_id: u64) -> u64 {
+        fault_id >> 32
+    }
+
     /// The entity for nodes that are affected together, for the leader, and for the network.
     pub(crate) fn shared_entity(&self) -> u64 {
         const NO_NODE: u32 = u32::MAX;

@@ -70,6 +70,14 @@ fn a_monitor_is_replaced_if_its_faults_are_long_enough_together() {
 }
 
 #[test]
+fn a_monitor_is_replaced_even_if_its_fault_begins_with_one_of_the_switch() {
+    let faults = "{ kind = 'pause', nodes = 'm0', at = '20s', for = '30s' },
+        { kind = 'partition', isolate = 'switch', at = '20s', for = '1s' }";
+    let results = five_nodes(faults, &["topology.replaced_after=10s"]);
+    assert_within(&results, FalsePositives, 0.0..=0.0);
+}
+
+#[test]
 fn a_message_passes_a_degraded_switch_once() {
     let results = five_nodes("{ kind = 'degrade', nodes = 'switch', loss = 0.1, at = '0s' }", &[]);
     let sent = results.total(MessagesSent);
