@@ -55,6 +55,9 @@ pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
 struct Reader {
     /// The current line. `at` is the uptime since the first line, summed over all restarts.
     now: Position,
+    /// How much later than `now` a line without a time was written, at the least. Old versions of
+    /// Java write such a line for the safepoint of the collection before it.
+    since_last_time: f64,
     uptimes: Uptimes,
     /// The earliest and the latest time by the wall clock.
     period: Option<TimeRange<Timestamp>>,
@@ -120,6 +123,9 @@ impl Reader {
 
     /// Moves `now` to the times of a new line.
     fn advance(&mut self, time: Option<Timestamp>, uptime: Option<f64>) {
+        if time.is_some() || uptime.is_some() {
+            self.since_last_time = 0.0;
+        }
         if let Some(uptime) = uptime {
             let last = self.uptimes.last().unwrap_or(uptime);
             let tolerated_fall = (last / 2.0).min(RESTART_JUMP_SECONDS);
@@ -142,7 +148,11 @@ impl Reader {
             self.damaged.extend(self.now.line);
             return None;
         };
-        Some(LoggedPause { start: self.now.plus(-length), length, cause: printable(cause) })
+        Some(LoggedPause {
+            start: self.now.plus(self.since_last_time - length),
+            length,
+            cause: printable(cause),
+        })
     }
 
     /// Reads `Safepoint "ThreadDump", … Total: 129562 ns` or
@@ -238,6 +248,7 @@ impl Reader {
                     message[..offset].rsplit(", ").next().and_then(leading_duration)
                 {
                     self.collections.push(LoggedPause { length, ..open.pause.clone() });
+                    self.since_last_time = (open.pause.start.at + length - self.now.at).max(0.0);
                 }
                 self.open_collection = None;
             }

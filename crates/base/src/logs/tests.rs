@@ -550,3 +550,11 @@ fn windows_commands_to_different_hosts_are_joined() {
     let log = PingLog::read("log", &(command("192.0.2.1") + &command("192.0.2.2")));
     assert_eq!(log.expect("it is read").round_trips().count(), 4);
 }
+
+#[test]
+fn a_safepoint_without_a_time_is_the_pause_of_the_collection_before_it() {
+    let text = "10.000: [Full GC 9K->1K(9K), 5.0 secs]
+        Total time for which application threads were stopped: 5.001 seconds";
+    let log = PauseLog::read("old.log", text).expect("it has a pause");
+    assert_eq!(Vec::from_iter(log.entries.iter().map(|pause| pause.length)), [5.001]);
+}
