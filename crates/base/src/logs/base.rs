@@ -49,10 +49,9 @@ impl BaseConditions {
         if let Some(latency) = &self.latency {
             text += &toml_line("latency", latency);
         }
-        let Some(loss) = &self.loss else {
-            return text + "loss = 0.0001 # not measured: as in a cloud zone\nsingle_losses = 0\n";
-        };
-        text += &toml_line("loss", loss);
+        if let Some(loss) = &self.loss {
+            text += &toml_line("loss", loss);
+        }
         if let Some(count) = &self.single_losses {
             text += &toml_line("single_losses", count);
         }
