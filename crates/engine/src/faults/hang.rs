@@ -21,6 +21,7 @@ hbsim_base::table! {
 impl Hang {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         context.restrict_to_applications(&mut self.schedule.nodes, table);
+        self.schedule.timing.spread_over(&self.schedule.nodes, context);
     }
 }
 

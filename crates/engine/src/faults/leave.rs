@@ -25,6 +25,7 @@ hbsim_base::table! {
 impl Leave {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         context.restrict_to_members(&mut self.schedule.nodes, table);
+        self.schedule.timing.spread_over(&self.schedule.nodes, context);
 
         let drain = self.drain;
         if drain > Span::ZERO

@@ -39,6 +39,7 @@ impl Pause {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         if self.scope.halts(ProcessPart::Application) {
             context.restrict_to_applications(&mut self.schedule.nodes, table);
+            self.schedule.timing.spread_over(&self.schedule.nodes, context);
         }
         if !self.scope.halts(ProcessPart::Whole) && table.has("on_resume") {
             let reason = "timers keep running unless the whole process is paused";

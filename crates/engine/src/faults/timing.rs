@@ -202,9 +202,9 @@ impl FaultTiming {
         self.mtbf.or(self.every)
     }
 
-    /// The latest time that `at` and `stagger` allow for the first start at the last node.
+    /// The latest time for the first start at the last node.
     pub fn latest_start(&self) -> Span {
-        self.at.map_or(Span::ZERO, |at| at.range().max) + self.spread
+        self.first_start().max + self.spread
     }
 
     /// Moves the first start back by whole periods. For example, `at = "25m"` with `every = "10m"`
@@ -294,6 +294,12 @@ impl FaultTiming {
         }
     }
 
+    /// Sets `spread`. That must be repeated if the nodes change.
+    pub(super) fn spread_over(&mut self, nodes: &Target, context: &FaultReadContext<'_>) {
+        let later_nodes = nodes.size(&context.cluster).saturating_sub(1);
+        self.spread = self.stagger.unwrap_or_default().times(later_nodes.into());
+    }
+
     /// Sets `spread`, which depends on the number of nodes, and reports an error unless the timing
     /// suits these nodes. Without any, the fault affects groups, links or the clients.
     pub(super) fn fit_to_nodes(
@@ -319,7 +325,9 @@ impl FaultTiming {
             }
         }
 
-        let Some(stagger) = self.stagger else { return };
+        if self.stagger.is_none() {
+            return;
+        }
         if self.mtbf.is_some() {
             let reason = "with `mtbf`, each node has random times of its own";
             table.report("stagger", reason, "replace mtbf by `at` or `every`, or delete stagger");
@@ -327,7 +335,7 @@ impl FaultTiming {
             && !nodes.is_all_at_once()
             && !nodes.is_leader()
         {
-            self.spread = stagger.times(u64::from(nodes.size(&context.cluster) - 1));
+            self.spread_over(nodes, context);
         } else {
             let reason = "`stagger` needs nodes that the fault can affect one by one";
             let help = "name nodes such as \"all\" or \"n0..n4\", or delete stagger";

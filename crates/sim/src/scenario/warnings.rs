@@ -484,6 +484,23 @@ mod tests {
     }
 
     #[test]
+    fn a_staggered_fault_only_causes_a_warning_if_it_misses_some_of_its_nodes() {
+        for (fault, is_expected) in [
+            ("kind = 'crash', nodes = 'all', at = '9m'", true),
+            ("kind = 'crash', nodes = 'all', every = '9m'", true),
+            // The monitor is in this region, too, but does not leave.
+            ("kind = 'leave', nodes = 'region:a', at = '1m'", false),
+        ] {
+            let text = format!(
+                "cluster.regions.a = 3\ntopology.kind = 'centralized'\ndetector.kind = 'misses'
+                faults = [{{ {fault}, stagger = '4m', for = '8s' }}]"
+            );
+            let warnings = Scenario::from_toml(&text).expect("it is valid").warnings().concat();
+            assert_eq!(warnings.contains("`stagger`"), is_expected, "{fault}");
+        }
+    }
+
+    #[test]
     fn the_warning_about_two_leaders_has_the_lease_as_written() {
         let text = "cluster.nodes = 3\n\
             topology = { kind = 'lease', interval = '2s', renew_deadline = '20s' }\n\
