@@ -138,7 +138,5 @@ def theme():
 # Pictures work in any Jupyter, in a repository viewer, in print and without a network.
 alt.renderers.enable("png", ppi=144)
 
-# Some lessons only count false positives, so they need no crashes.
-warnings.filterwarnings("ignore", "this scenario has no faults")
 # The checked claim about Kubernetes is about its old grace period, and only about the detection time.
 warnings.filterwarnings("ignore", "with a node-monitor-grace-period of 45 s or less")

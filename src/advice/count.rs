@@ -37,7 +37,9 @@ impl Count {
         let estimates = Estimates::of(records);
         let mut findings = Finding::all_in(scenario, records, &estimates);
         // The trials wait for a detection as long as it takes, while these runs can end before it.
-        findings.retain(|finding| !matches!(finding, Finding::Undetected(_)));
+        findings.retain(
+            |finding| !matches!(finding, Finding::Undetected(crashes) if crashes.are_pending),
+        );
 
         Count {
             findings,

@@ -23,7 +23,7 @@ use hbsim_sim::scenario::Scenario;
 
 use super::Summary;
 use super::causes::{CAUSES, FAILURE_CAUSES, main_causes};
-use super::expectations::ExpectationResult;
+use super::expectations::{ExpectationResult, Grade};
 use super::findings::Finding;
 use super::rare_faults::RareFault;
 use super::setup::{FaultLengths, conditions_text, fault_names};
@@ -133,7 +133,11 @@ impl Alternative {
         if row >= MAX_ROWS {
             let is_drawn =
                 |metric| charts::COLUMNS.iter().any(|(_, column)| column.metric == metric);
-            self.estimates.retain(|(metric, _)| chosen.contains(metric) || is_drawn(*metric));
+            // These decide which columns the table has, if all rows have them or agree on them.
+            let chooses_columns = [Metric::Crashes, Metric::FalsePositivesPerNodeDay];
+            self.estimates.retain(|(metric, _)| {
+                chosen.contains(metric) || is_drawn(*metric) || chooses_columns.contains(metric)
+            });
             self.estimates.shrink_to_fit();
         }
     }
@@ -173,7 +177,13 @@ impl Alternative {
     /// What was observed in its runs, and what was left out of its scenario.
     pub(super) fn notes(&self) -> String {
         let mark = self.finding.map(Finding::mark);
-        let notes = [self.why_no_result.as_deref(), mark, self.left_out_text.as_deref()];
+        // A single goal is named above the table.
+        let missed = self.goals.iter().filter(|goal| goal.grade == Grade::Missed);
+        let names = Vec::from_iter(missed.map(|goal| goal.metric.name()));
+        let misses = (self.goals.len() > 1 && !names.is_empty())
+            .then(|| format!("misses {}", names.join(", ")));
+        let notes =
+            [self.why_no_result.as_deref(), mark, misses.as_deref(), self.left_out_text.as_deref()];
         Vec::from_iter(notes.into_iter().flatten()).join("; ")
     }
 
@@ -206,13 +216,20 @@ impl Alternative {
 
     /// Its cell in this column, with `format` for the numbers.
     fn cell_with(&self, column: Column, format: impl Fn(f64) -> String) -> String {
-        match self.estimate(column.metric) {
+        let runs = if column.sums_runs { f64::from(self.runs) } else { 1.0 };
+        match self.estimate(column.metric).map(|estimate| estimate.scaled(runs)) {
             Some(estimate) if column.has_interval => {
                 format_estimate(with_rounded_ends(estimate), format)
             }
             Some(estimate) => format(estimate.value),
             None if column.metric == DETECTION.metric && self.has(Metric::Undetected) => {
                 "never".to_owned()
+            }
+            None if column.metric == FALSE_POSITIVE_RATE.metric && self.has_runs() => {
+                "no rate".to_owned()
+            }
+            None if column.metric == DETECTION.metric && self.has(Metric::Pending) => {
+                "unknown".to_owned()
             }
             None => String::new(),
         }

@@ -97,7 +97,7 @@ impl DetailFiles {
             let mut row = [keys, &setting, &[record.number.to_string()]].concat();
             if let Some(detections) = &mut self.detections {
                 for crash in &record.outcome.crashes {
-                    detections.add(&[&row[..], &crash_cells(scenario, crash)].concat())?;
+                    detections.add(&[&row[..], &crash_cells(scenario, record, crash)].concat())?;
                 }
             }
 
@@ -116,14 +116,18 @@ impl DetailFiles {
     }
 }
 
-fn crash_cells(scenario: &Scenario, crash: &CrashRecord) -> [String; DETECTION_COLUMNS.len()] {
+fn crash_cells(
+    scenario: &Scenario,
+    run: &RunRecord,
+    crash: &CrashRecord,
+) -> [String; DETECTION_COLUMNS.len()] {
     let [by_cluster, by_first, by_majority, by_all] = DetectedBy::ALL.map(|observers| {
         crash.detection(observers.detection_time(crash)).map_or(String::new(), exact_seconds)
     });
     [
         scenario.node_name(crash.node),
         time_cell(Some(crash.at)),
-        crash.outcome().name().to_owned(),
+        run.outcome_of(crash).name().to_owned(),
         by_cluster,
         by_first,
         by_majority,

@@ -13,7 +13,7 @@ use hbsim_base::statistics::{Estimate, Interval, observations_to_bound};
 use hbsim_base::units::{counted, format_number, format_seconds, precise_number};
 use hbsim_report::{Block, MET, MISSED, NOT_SHOWN, Remark, Report, ReportTable};
 use hbsim_sim::results::{
-    CrashOutcome, DetectedBy, Estimates, Metric, MetricFormula, RunRecord, Statistic,
+    CrashOutcome, CrashRecord, DetectedBy, Estimates, Metric, MetricFormula, RunRecord, Statistic,
 };
 use hbsim_sim::scenario::{Affected, Expectation, Scenario};
 
@@ -108,7 +108,7 @@ pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) ->
             exact => format(exact),
         };
         grade_estimate(expectation, estimate, summary)
-    } else if let Some(note) = why_missed_by_unnoticed_crash(expectation, summary) {
+    } else if let Some(note) = why_missed_despite_value(expectation, summary) {
         (Grade::Missed, note)
     } else {
         (Grade::NotShown, why_no_value(metric, summary).to_owned())
@@ -132,7 +132,8 @@ fn grade_estimate(
         && value.is_infinite()
     {
         if let [Finding::Undetected(crashes)] = summary.findings[..]
-            && crashes.longest.seconds() < limit
+            && crashes.are_pending
+            && summary.longest_without_verdict.seconds() < limit
         {
             let note = "the runs end sooner after a crash than the limit: use a longer duration";
             return (Grade::NotShown, note.to_owned());
@@ -144,10 +145,7 @@ fn grade_estimate(
         return (Grade::Missed, note);
     }
 
-    // Some failures miss the goal although they do not show in its value.
-    let hidden_failure = why_missed_by_stuck_nodes(expectation, summary)
-        .or_else(|| why_missed_by_unnoticed_crash(expectation, summary));
-    if let Some(note) = hidden_failure {
+    if let Some(note) = why_missed_despite_value(expectation, summary) {
         return (Grade::Missed, note);
     }
 
@@ -156,6 +154,9 @@ fn grade_estimate(
         |low, high| below.is_none_or(|limit| high < limit) && above.is_none_or(|limit| low > limit);
     let is_value_met = is_within_limits(value, value);
     let is_exact = !metric.formula().is_estimate() || (value.is_infinite() && interval.is_none());
+    if metric.formula().is_maximum() && below.is_some_and(|limit| value < limit) {
+        return (Grade::NotShown, why_no_upper_end(metric, &summary.estimates));
+    }
     if is_exact {
         return (if is_value_met { Grade::Met } else { Grade::Missed }, String::new());
     }
@@ -189,8 +190,8 @@ fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
     let is_rate = matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));
     let is_by_cause = CAUSES.iter().any(|cause| cause.metric == metric);
     if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
-        "a fault that happens once per run has no rate: repeat it with mtbf or every, or set \
-         an expectation for false_positives_per_run"
+        "the rate would change in a longer run: let all faults recur and use a longer duration, \
+         or set an expectation for false_positives_per_run"
     } else if is_detection_time(metric)
         && summary.estimates.total(Metric::AlreadyDead) > 0.0
         && summary.estimates.total(Metric::Detected) == 0.0
@@ -198,12 +199,20 @@ fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
         "there is nothing to measure, because each node was marked down before it crashed"
     } else if is_detection_time(metric) && summary.estimates.total(Metric::Unnoticed) > 0.0 {
         "there is nothing to measure, because each node was back before it was noticed"
+    } else if is_detection_time(metric) && summary.estimates.total(Metric::Pending) > 0.0 {
+        "the runs end sooner after a crash than the limit: use a longer duration"
     } else if is_by_cause && summary.estimate(Metric::FalsePositivesLatency).is_none() {
         // Every built-in topology counts the cause "latency", so this is the user's own protocol.
         "hbsim knows no causes in a protocol of your own: set a goal for false_positives_per_run"
     } else {
         "there is nothing to measure, because it never happened or cannot happen here"
     }
+}
+
+/// Some failures miss a goal although they do not show in its value.
+fn why_missed_despite_value(expectation: &Expectation, summary: &Summary) -> Option<String> {
+    why_missed_by_stuck_nodes(expectation, summary)
+        .or_else(|| why_missed_by_unnoticed_crash(expectation, summary))
 }
 
 /// Says why a goal about false positives is missed if living nodes stay marked down. Such a node
@@ -213,7 +222,9 @@ fn why_missed_by_stuck_nodes(expectation: &Expectation, summary: &Summary) -> Op
     let limits_false_positives = match metric.formula() {
         MetricFormula::Rate(_) => below.is_some(),
         MetricFormula::Recurrence(_) => above.is_some(),
-        _ => matches!(metric, Metric::FalsePositives | Metric::WrongOpinions) && below.is_some(),
+        _ => {
+            (metric.counts_false_positives() || *metric == Metric::WrongOpinions) && below.is_some()
+        }
     };
     let stuck = summary.estimates.total(Metric::StuckDown);
     (limits_false_positives && stuck > 0.0).then(|| {
@@ -227,7 +238,13 @@ fn why_missed_by_stuck_nodes(expectation: &Expectation, summary: &Summary) -> Op
 fn why_missed_by_unnoticed_crash(expectation: &Expectation, summary: &Summary) -> Option<String> {
     let is_about_detection = is_detection_time(expectation.metric)
         || [Metric::DetectedMean, Metric::DetectedMax].contains(&expectation.metric);
-    let longest = summary.estimates.value(Metric::UnnoticedMax)?;
+    // The end of a run may cut off one of the slower detections, which a mean or a quantile allows.
+    let longest = match summary.estimates.value(Metric::DetectedMax) {
+        Some(slowest) if summary.longest_without_verdict.seconds() <= slowest => {
+            summary.estimates.value(Metric::UnnoticedMax)?
+        }
+        _ => summary.longest_without_verdict.seconds(),
+    };
     let limit = expectation.below?.as_number();
     (is_about_detection && longest > limit)
         .then(|| format!("a crash lasted {} without being noticed", format_seconds(longest)))
@@ -319,7 +336,7 @@ pub(crate) fn add_goals(
 
     let are_all_met = results.iter().all(|result| result.grade == Grade::Met);
     report.missed_goal = !are_all_met;
-    let sentence = grade_sentence(results, summary.replications);
+    let sentence = grade_sentence(results);
     report.grade = vec![Block::Paragraph(sentence), Block::Table(table_of(results))];
 
     // A student who has solved an exercise gets its lesson, and otherwise its task again.
@@ -330,12 +347,16 @@ pub(crate) fn add_goals(
     }
 
     // For each upper limit that is not met, point to the first incident that `why` can explain.
+    let first_missed =
+        DetectedBy::Authority.missed(records).first().map(|(run, crash)| (run.number, *crash));
     let mut cases = Vec::new();
     for (result, expectation) in results.iter().zip(&scenario.expectations) {
         if result.grade == Grade::Met || expectation.below.is_none() {
             continue;
         }
-        let case = records.iter().find_map(|run| first_case(result.metric, run, why_command));
+        let case = records
+            .iter()
+            .find_map(|run| first_case(result.metric, run, first_missed, why_command));
         if let Some(case) = case
             && !cases.contains(&case)
         {
@@ -353,13 +374,20 @@ pub(crate) fn add_goals(
 
 /// When a run first had a failure that counts against this metric, and the command that shows it.
 /// `None` if the run has no such failure, or `why` cannot explain this metric.
-fn first_case(metric: Metric, run: &RunRecord, why_command: &str) -> Option<String> {
+fn first_case(
+    metric: Metric,
+    run: &RunRecord,
+    first_missed: Option<(u32, &CrashRecord)>,
+    why_command: &str,
+) -> Option<String> {
     use CrashOutcome::{Pending, Unnoticed, Unobserved};
-    let first_crash = |outcomes: &[CrashOutcome]| {
+    let first_crash = |is_wanted: &dyn Fn(&CrashRecord) -> bool| {
         let crashes = &run.outcome.crashes;
-        let position = crashes.iter().position(|crash| outcomes.contains(&crash.outcome()))?;
+        let position = crashes.iter().position(is_wanted)?;
         Some(("undetected crash", crashes[position].at, format!("--crash {}", position + 1)))
     };
+    let first_with = |outcome| first_crash(&|crash| run.outcome_of(crash) == outcome);
+    let is_missed = |crash: &CrashRecord| first_missed == Some((run.number, crash));
 
     // What the failure is called, when it happened, and the option of `why` that selects it.
     let (case, at, option) = match metric {
@@ -375,11 +403,11 @@ fn first_case(metric: Metric, run: &RunRecord, why_command: &str) -> Option<Stri
             let (at, _) = run.outcome.leadership?.first_two_leaders?;
             ("case of two leaders", at, "--first two-leaders".to_owned())
         }
-        Metric::Pending => first_crash(&[Pending])?,
-        Metric::Unobserved => first_crash(&[Unobserved])?,
-        Metric::Unnoticed | Metric::UnnoticedMax => first_crash(&[Unnoticed])?,
-        Metric::Undetected | Metric::UndetectedDowntime => first_crash(&[Pending, Unobserved])?,
-        _ if is_detection_time(metric) => first_crash(&[Pending, Unobserved])?,
+        Metric::Pending => first_with(Pending)?,
+        Metric::Unobserved => first_with(Unobserved)?,
+        Metric::Unnoticed | Metric::UnnoticedMax => first_with(Unnoticed)?,
+        Metric::Undetected | Metric::UndetectedDowntime => first_crash(&is_missed)?,
+        _ if is_detection_time(metric) => first_crash(&is_missed)?,
         _ => return None,
     };
 
@@ -393,12 +421,12 @@ fn first_case(metric: Metric, run: &RunRecord, why_command: &str) -> Option<Stri
     ))
 }
 
-fn grade_sentence(results: &[ExpectationResult], runs: u32) -> String {
+fn grade_sentence(results: &[ExpectationResult]) -> String {
     let missed = results.iter().filter(|result| result.grade == Grade::Missed).count();
     if missed > 0 {
         format!("The scenario misses {missed} of {}.", counted(results.len() as f64, "goal"))
     } else if results.iter().any(|result| result.grade == Grade::NotShown) {
-        format!("With {}, not all goals are shown to be met.", counted(runs.into(), "run"))
+        "Not all goals are shown to be met.".to_owned()
     } else {
         "All goals are met.".to_owned()
     }

@@ -18,7 +18,7 @@ pub(super) const IMPOSSIBLE: &str = "impossible";
 /// rest leaves time for the queue to fill.
 const NEVER_IDLE: f64 = 0.9;
 
-/// An unnoticed crash is a finding if it lasts this many times as long as a detection should take.
+/// A dead node may count as alive again for this many times as long as a detection should take.
 const FAR_LONGER: f64 = 2.0;
 
 /// Causes come before their consequences, because a row only names its first finding.
@@ -56,12 +56,8 @@ pub(crate) enum Finding {
     },
     /// Nobody could decide about these crashes.
     Unobserved(MissedCrashes),
-    /// These crashes were still undetected when their run ended.
+    /// These crashes were missed although the cluster could decide.
     Undetected(MissedCrashes),
-    /// A node was down for far longer than the timeout, and came back without being noticed.
-    LongUnnoticed {
-        seconds: f64,
-    },
     /// A dead node counted as alive far longer than the timeout, and no detection time shows it.
     Overlooked {
         seconds: f64,
@@ -75,8 +71,10 @@ pub(crate) struct MissedCrashes {
     /// How many crashes there were in all.
     all_crashes: f64,
     /// The longest time that one of them has lasted.
-    pub longest: Span,
-    /// `crash` or `hung node`.
+    longest: Span,
+    /// Whether they lasted until their run ended.
+    pub are_pending: bool,
+    /// See [`failure_noun`].
     noun: &'static str,
 }
 
@@ -127,12 +125,17 @@ impl Finding {
             findings.push(Finding::StuckDown { nodes_per_run: per_run(Metric::StuckDown) });
         }
 
-        let failures = DetectedBy::Authority.failures(runs);
-        // The crashes with one outcome; `None` if there are none.
+        let missed = DetectedBy::Authority.missed(runs);
+        // The missed crashes with one outcome; `None` if there are none.
         let ended_as = |outcome| {
-            let matching = failures.iter().filter(move |(ending, _)| *ending == outcome);
+            let matching =
+                missed.iter().filter(move |(run, crash)| run.outcome_of(crash) == outcome);
             Some(MissedCrashes {
-                longest: matching.clone().map(|(_, length)| *length).max()?,
+                longest: matching
+                    .clone()
+                    .map(|(run, crash)| crash.length(run.outcome.end))
+                    .max()?,
+                are_pending: outcome == CrashOutcome::Pending,
                 count: matching.count() as f64,
                 all_crashes: total(Metric::Crashes),
                 noun: failure_noun(scenario),
@@ -140,15 +143,14 @@ impl Finding {
         };
         findings.extend(ended_as(CrashOutcome::Unobserved).map(Finding::Unobserved));
         findings.extend(ended_as(CrashOutcome::Pending).map(Finding::Undetected));
+        findings.extend(ended_as(CrashOutcome::Unnoticed).map(Finding::Undetected));
 
-        if let Some(seconds) = estimates.value(Metric::UnnoticedMax)
-            && seconds > FAR_LONGER * time_to_detect(scenario)
-        {
-            findings.push(Finding::LongUnnoticed { seconds });
-        }
         let overlooked = runs.iter().map(|run| run.outcome.longest_overlooked).max();
         let seconds = overlooked.unwrap_or_default().seconds();
-        if seconds > FAR_LONGER * time_to_detect(scenario) {
+        // That is no news if another crash was missed for longer.
+        let is_longest =
+            missed.iter().all(|(run, crash)| crash.length(run.outcome.end).seconds() < seconds);
+        if is_longest && seconds > FAR_LONGER * runs[0].possible.time_to_detect.seconds() {
             findings.push(Finding::Overlooked { seconds });
         }
         findings
@@ -166,7 +168,6 @@ impl Finding {
             Finding::StuckDown { .. } => "stuck down",
             Finding::Unobserved(_) => "unobserved",
             Finding::Undetected(_) => "undetected",
-            Finding::LongUnnoticed { .. } => "unnoticed",
             Finding::Overlooked { .. } => "overlooked",
         }
     }
@@ -188,9 +189,6 @@ impl Finding {
             }
             Finding::Undetected(_) => {
                 "some crashes are never detected; a mean is that of the others"
-            }
-            Finding::LongUnnoticed { .. } => {
-                "some crashes last far longer than the timeout without being noticed"
             }
             Finding::Overlooked { .. } => {
                 "a dead node counts as alive for a long time that no detection time shows"
@@ -246,17 +244,18 @@ impl Finding {
             Finding::Unobserved(failures) => {
                 format!("{}, because {NOBODY_CAN_DECIDE}.", failures.clause())
             }
-            Finding::Undetected(failures) => format!(
+            Finding::Undetected(failures) if failures.are_pending => format!(
                 "{} before the run ends, which is up to {} later.",
+                failures.clause(),
+                short_duration(failures.longest.seconds())
+            ),
+            Finding::Undetected(failures) => format!(
+                "{}: the node is back before the cluster notices, but only after up to {}.",
                 failures.clause(),
                 short_duration(failures.longest.seconds())
             ),
             Finding::Overlooked { seconds } => format!(
                 "A dead node counts as alive for up to {}, which the detection time does not show.",
-                short_duration(seconds)
-            ),
-            Finding::LongUnnoticed { seconds } => format!(
-                "A node fails for {} without being noticed, which is far longer than the timeout.",
                 short_duration(seconds)
             ),
         }
@@ -278,23 +277,19 @@ impl MissedCrashes {
     }
 }
 
-/// The seconds that the settings allow for a detection. News that members pass on needs time, too.
-fn time_to_detect(scenario: &Scenario) -> f64 {
-    let scale = scenario.time_scale();
-    let properties = scenario.topology_properties();
-    if properties.heartbeats.are_relayed {
-        return scale.longest_timeout + properties.time_to_spread(scenario.cluster()).seconds();
-    }
-    let time_between_heartbeats = scale.gap;
-    // A leader can wait longer for its followers than they wait for it.
-    let of_detector = scenario.detector_silence().map_or(0.0, |silence| silence.max.seconds());
-    scale.longest_timeout.max(of_detector) + time_between_heartbeats
-}
-
 /// What sentences call the failures of a scenario.
 pub(super) fn failure_noun(scenario: &Scenario) -> &'static str {
-    let mut failures = scenario.faults.iter().filter(|fault| fault.stops_nodes());
-    if failures.any(|fault| fault.is_crash()) { "crash" } else { "hung node" }
+    let has = |kind| {
+        scenario.faults.iter().any(|fault| {
+            fault.kind() == kind
+                && fault.can_hit_below(scenario.watched_nodes(), scenario.cluster())
+        })
+    };
+    match (has("crash"), has("hang")) {
+        (_, false) => "crash",
+        (false, true) => "hung node",
+        (true, true) => "failure",
+    }
 }
 
 /// What a table shows instead of the results of a combination whose values contradict each other.
@@ -302,22 +297,16 @@ pub(crate) fn impossible_text(reason: &str) -> String {
     format!("{IMPOSSIBLE}: {reason}")
 }
 
-/// A machine is overloaded if most messages wait in a queue, they wait long, and no pause explains
-/// that. Just above its capacity, the queue grows too slowly for long waits, so a machine that is
-/// never idle counts, too.
+/// A machine is overloaded if it is never idle, or if its backlog causes most wrong verdicts. A
+/// pause leaves a backlog, too, but is then the cause itself.
 fn is_overloaded(scenario: &Scenario, runs: &[RunRecord], estimates: &Estimates) -> bool {
-    let is_above = |metric, limit: f64| estimates.value(metric).is_some_and(|value| value > limit);
-    let do_most_messages_wait = is_above(Metric::QueuedShare, 0.5);
-    if !do_most_messages_wait {
-        return false;
-    }
-
-    let interval = scenario.heartbeat_timing().interval.seconds();
-    let has_backlog =
-        is_above(Metric::QueueWaitMean, interval) || is_above(Metric::MessagesDropped, 0.0);
-    let has_pauses = runs.iter().any(|run| run.possible.pauses);
-
     let is_never_idle =
         |run: &RunRecord| run.waiting().longest_busy.seconds() >= NEVER_IDLE * run.counted_s;
-    (has_backlog && !has_pauses) || runs.iter().any(is_never_idle)
+    let is_above = |metric, limit: f64| estimates.value(metric).is_some_and(|value| value > limit);
+    let interval = scenario.heartbeat_timing().interval.seconds();
+    let has_backlog =
+        is_above(Metric::QueueWaitMax, interval) || is_above(Metric::MessagesDropped, 0.0);
+    let is_main_cause =
+        is_above(Metric::FalsePositivesOverload, estimates.total(Metric::FalsePositives) / 2.0);
+    runs.iter().any(is_never_idle) || (has_backlog && is_main_cause)
 }

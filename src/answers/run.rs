@@ -13,8 +13,7 @@ mod headline;
 mod tests;
 
 use hbsim_base::config::Assignment;
-use hbsim_base::statistics::Estimate;
-use hbsim_base::units::{format_number, format_seconds, percent, short_duration, short_number};
+use hbsim_base::units::{format_number, format_seconds, short_duration, short_number};
 use hbsim_report::{Block, Report, ReportTable, Section};
 use hbsim_sim::model::{SilentRegion, TopologyConfig};
 use hbsim_sim::results::{Metric, RunRecord};
@@ -41,8 +40,6 @@ pub(crate) struct RunReport<'a> {
     pub chart_data: &'a ChartData,
     /// The metrics that the user has asked for with `--show`.
     pub shown: &'a [Metric],
-    /// The command that tries other timeouts.
-    pub sweep_command: &'a str,
 }
 
 impl RunReport<'_> {
@@ -59,7 +56,6 @@ impl RunReport<'_> {
         }
         let chart = durations::durations_chart(self).or_else(|| charts::detection_histogram(self));
         overview.extend(chart.map(Block::Chart));
-        overview.extend(durations::longer_timeout_hint(self).map(Block::Lines));
         overview.extend(few_runs_note(self.summary.replications).map(Block::Note));
 
         Report {
@@ -150,41 +146,19 @@ impl RunReport<'_> {
         (self.total(Metric::SilentRegions) > 0.0).then_some(hierarchy.silent_region)
     }
 
-    /// Puts a time into words, given its `total` over all runs in seconds. If only partitions or
-    /// only crashes can cause it, the text is like `3 s per crash`. Otherwise it is a share of all
-    /// time, or the time per run if that share is tiny.
+    /// Puts a time into words, given its `total` over all runs in seconds: `3 s per run`, or `3 s per
+    /// crash` if only crashes can cause it.
     fn total_time_text(&self, total: f64) -> String {
-        /// A smaller share has too many zeros to be read.
-        const SMALLEST_SHARE: f64 = 1e-5;
-
-        let crashes = self.total(Metric::Crashes);
-        let share = total / self.sum_over_runs(|run| run.counted_s);
-        let faults = &self.scenario.faults;
-        let has_only_partitions =
-            !faults.is_empty() && faults.iter().all(|fault| fault.kind() == "partition");
-
-        if has_only_partitions
-            && self.partitions() > 0.0
-            && !self.scenario.network.can_lose_messages()
-        {
-            format!("{} per partition", short_duration(total / self.partitions()))
-        } else if self.only_crashes_matter() {
-            format!("{} per crash", short_duration(total / crashes))
-        } else if share < SMALLEST_SHARE {
-            format!("{} per run", short_duration(total / self.runs()))
+        if self.only_crashes_matter() {
+            format!("{} per crash", short_duration(total / self.total(Metric::Crashes)))
         } else {
-            format!("{} of the time", percent(share))
+            format!("{} per run", short_duration(total / self.runs()))
         }
     }
 
     /// Whether there were crashes, but not a single wrong opinion.
     fn only_crashes_matter(&self) -> bool {
         self.total(Metric::Crashes) > 0.0 && self.total(Metric::WrongOpinions) == 0.0
-    }
-
-    /// The number of partitions that began after the warm-up, in all runs.
-    fn partitions(&self) -> f64 {
-        self.sum_over_runs(|run| run.outcome.partitions as f64)
     }
 
     /// The mean of a count or a sum over the runs.
@@ -198,15 +172,6 @@ impl RunReport<'_> {
 
     fn total(&self, metric: Metric) -> f64 {
         self.summary.estimates.total(metric)
-    }
-
-    /// False positives per node-day. It is `None` if nodes stay marked down, because a rate would
-    /// then only depend on the duration of the run.
-    fn false_positive_rate(&self) -> Option<Estimate> {
-        if self.total(Metric::StuckDown) > 0.0 {
-            return None;
-        }
-        self.summary.estimate(Metric::FalsePositivesPerNodeDay)
     }
 
     /// The false positives after those at the start of each run.

@@ -11,9 +11,10 @@ use hbsim_base::units::{
 };
 use hbsim_report::{Block, Remark, Section};
 use hbsim_sim::model::{
-    Authority, CheckSchedule, DetectionModel, DetectorKind, FaultConfig, NodeRole, TopologyConfig,
+    Authority, CheckSchedule, DetectionModel, DetectorKind, FaultConfig, HeartbeatTimestamp,
+    NodeRole, TopologyConfig,
 };
-use hbsim_sim::scenario::Scenario;
+use hbsim_sim::scenario::{OtherTimeout, Scenario};
 
 /// Who sends what to whom, and when a node is declared dead.
 pub(super) fn cluster_text(scenario: &Scenario) -> String {
@@ -25,7 +26,11 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
     if let Some(places) = places_text(scenario) {
         text += &format!("; {places}");
     }
-    format!("{text}. {}.{}", rule_text(scenario), evidence_text(scenario))
+    text += &format!(". {}.", rule_text(scenario));
+    for (timeout, length) in scenario.other_timeouts() {
+        text += &format!(" {}.", other_timeout_text(scenario, timeout, length));
+    }
+    text + &evidence_text(scenario)
 }
 
 /// Who sends what to whom: `12 nodes send a heartbeat every 1 s to one monitor`.
@@ -115,7 +120,14 @@ fn rule_text(scenario: &Scenario) -> String {
     // Elections and SWIM have timeouts of their own, so the detector does not matter for them.
     let agreement = match scenario.topology_model().detection {
         DetectionModel::ElectionTimeout { min, max, .. } => {
-            return format!("A follower starts an election after {} of silence", range(min, max));
+            let election =
+                format!("A follower starts an election after {} of silence", range(min, max));
+            return match &scenario.topology {
+                TopologyConfig::Leader(leader) if leader.evict_followers => {
+                    format!("{election}. {}", detector_text(scenario, "A follower", ""))
+                }
+                _ => election,
+            };
         }
         DetectionModel::Probes { suspicion_timeout: MinMax { min, max }, .. } => {
             return format!(
@@ -129,17 +141,56 @@ fn rule_text(scenario: &Scenario) -> String {
         _ => by_majority.to_owned(),
     };
 
+    detector_text(scenario, "A node", &agreement)
+}
+
+/// When the detector and its confirmation declare this `node` dead.
+fn detector_text(scenario: &Scenario, node: &str, agreement: &str) -> String {
     let when = when_suspected(scenario);
     match scenario.verdict.policy {
         Some(policy) if policy.longest_confirmation() > Span::ZERO => {
             let delay = match policy.confirm_jitter {
                 Span::ZERO => format_duration(policy.confirm_after),
-                _ => range(policy.confirm_after, policy.longest_confirmation()),
+                _ => range_text(
+                    policy.confirm_after.seconds(),
+                    policy.longest_confirmation().seconds(),
+                    short_duration,
+                ),
             };
-            format!("A node is suspected {when}, and declared dead {delay} later{agreement}")
+            format!("{node} is suspected {when}, and declared dead {delay} later{agreement}")
         }
         _ if scenario.topology.kind() == "lease" => format!("The lease expires {when}"),
-        _ => format!("A node is declared dead {when}{agreement}"),
+        _ => format!("{node} is declared dead {when}{agreement}"),
+    }
+}
+
+/// What happens when a timeout expires, as a sentence without its full stop.
+fn other_timeout_text(scenario: &Scenario, timeout: OtherTimeout, length: Span) -> String {
+    let time = format_duration(length);
+    match timeout {
+        OtherTimeout::Probe if matches!(scenario.topology, TopologyConfig::Swim(_)) => {
+            format!("Other nodes help with a probe after {time} without a reply")
+        }
+        OtherTimeout::Probe if scenario.detector.counts_late_replies() => {
+            format!("A probe waits {time} for its reply, but a later one counts, too")
+        }
+        OtherTimeout::Probe => format!("A probe fails after {time} without a reply"),
+        OtherTimeout::Connection => format!("Its connection must be open within {time}"),
+        OtherTimeout::Acknowledgement => {
+            format!("A node waits up to {time} for an acknowledgement")
+        }
+        OtherTimeout::Renewal => format!("The holder gives up after {time} without a renewal"),
+        OtherTimeout::Reconnection => {
+            format!("A connection is replaced after {time} without a reply")
+        }
+        OtherTimeout::Stall => format!("A node leaves if it stalls for {time}"),
+        OtherTimeout::Takeover => format!("A standby takes over after {time} of silence"),
+        OtherTimeout::Replacement => format!("A monitor is replaced after {time} of silence"),
+        OtherTimeout::Isolation => format!("A monitor exits if it is cut off for {time}"),
+        OtherTimeout::Region => format!(
+            "A whole region is declared dead after {time} without a report ({})",
+            timeout.key()
+        ),
     }
 }
 
@@ -151,11 +202,7 @@ fn when_suspected(scenario: &Scenario) -> String {
             format!("after {} of silence", format_duration(detector.timeout))
         }
         DetectorKind::Misses(detector) => match scenario.topology_model().probe_timeout {
-            Some(timeout) => format!(
-                "after {} without an answer in {}",
-                counted(detector.misses.into(), "probe"),
-                format_duration(timeout)
-            ),
+            Some(_) => format!("after {}", counted(detector.misses.into(), "failed probe")),
             None if detector.counts_ticks() => {
                 format!(
                     "after {} without a heartbeat",
@@ -186,15 +233,12 @@ fn when_suspected(scenario: &Scenario) -> String {
     if let CheckSchedule::Scan { interval, .. } | CheckSchedule::Bucket(interval) =
         scenario.detector.check
     {
-        when += &format!(" (checked every {})", format_duration(interval));
-    }
-    if let TopologyConfig::Hierarchical(hierarchy) = &scenario.topology
-        && let Some(timeout) = hierarchy.region_timeout()
-    {
-        when += &format!(
-            ", or after {} without a report of its region (topology.uplink.detector)",
-            format_duration(timeout)
-        );
+        let start = if scenario.detector.timestamp == HeartbeatTimestamp::Noticed {
+            ", and counted from a check"
+        } else {
+            ""
+        };
+        when += &format!(" (checked every {}{start})", format_duration(interval));
     }
     when
 }
@@ -281,7 +325,11 @@ pub(super) fn conditions_text(scenario: &Scenario, lengths: FaultLengths) -> Str
         Some(_) if faults.is_empty() => scenario.conditions_text(),
         Some(_) => format!("{}, with {faults}", scenario.conditions_text()),
         None if faults.is_empty() => "without packet loss or faults".to_owned(),
-        None if scenario.network.can_lose_messages() => format!("with {faults}"),
+        None if scenario.network.can_lose_messages()
+            || scenario.faults.iter().any(FaultConfig::adds_packet_loss) =>
+        {
+            format!("with {faults}")
+        }
         None => format!("with {faults}, without packet loss"),
     }
 }

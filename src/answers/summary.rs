@@ -6,8 +6,8 @@
 
 use std::sync::LazyLock;
 
-use hbsim_base::statistics::{ENOUGH_RUNS, Estimate};
-use hbsim_base::units::{exact_seconds, precise_number};
+use hbsim_base::statistics::{Bursts, ENOUGH_RUNS, Estimate};
+use hbsim_base::units::{Span, exact_seconds, precise_number};
 use hbsim_report::{DataColumn, DataTable, Presence, Remark};
 use hbsim_sim::results::{Digest, Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::{Affected, Omission, Scenario};
@@ -31,6 +31,8 @@ pub struct Summary {
     /// The metrics that count the same number of events in every run. It is empty if there are so
     /// few runs that this could be chance, or if the runs only follow a sample of the nodes.
     pub(super) constant_counts: Vec<Metric>,
+    /// The longest time for which a crash has lasted without a verdict, even if none was due yet.
+    pub(super) longest_without_verdict: Span,
     /// What the runs show of each goal of the scenario.
     pub(super) goals: Vec<ExpectationResult>,
     /// The faults for which the runs are too short.
@@ -71,15 +73,24 @@ impl Summary {
         let has_restart_loop = estimates.total(Metric::RepeatedRestarts) > 0.0;
 
         // A count is taken as constant if enough runs agree on it. If the runs only follow a sample
-        // of the nodes, the count for the whole cluster stays uncertain even then.
+        // of the nodes, replay a log, or may lack a rare burst, it stays uncertain even then.
         let follows_all_nodes = estimates.get(Metric::FollowedNodes).is_none();
         let is_constant = |metric: &Metric| {
             follows_all_nodes
                 && records.len() >= ENOUGH_RUNS
+                && metric.bursts_in(&records[0]) == Bursts::NONE
                 && metric.formula().counts_the_same_in(records)
         };
 
+        let mut longest_without_verdict = Span::ZERO;
+        for RunRecord { outcome, .. } in records {
+            for crash in outcome.crashes.iter().filter(|crash| crash.declared.is_none()) {
+                longest_without_verdict = longest_without_verdict.max(crash.length(outcome.end));
+            }
+        }
+
         let summary = Summary {
+            longest_without_verdict,
             constant_counts: Metric::ALL.iter().copied().filter(is_constant).collect(),
             left_out_text: scenario.left_out_text(),
             preset_omissions: scenario.omissions(has_restart_loop),

@@ -53,7 +53,6 @@ pub(super) fn run_report(text: &str, changes: &[&str]) -> Report {
         records,
         chart_data,
         shown: &[],
-        sweep_command: "hbsim sweep small",
     }
     .report(timeline.as_ref(), true)
 }

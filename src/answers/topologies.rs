@@ -117,11 +117,6 @@ impl TopologiesReport<'_> {
                     percent(TOLERANCE)
                 ));
             }
-            if !row.variant.is_own() && !row.result.scenario.timeout_warnings().is_empty() {
-                sentences.push(format!(
-                    "For that, {name} needs a timeout that is too short for its heartbeats."
-                ));
-            }
             if row.variant.needs_tcp {
                 sentences
                     .push(format!("The messages of {name} are too large for UDP, so it uses TCP."));

@@ -3,7 +3,7 @@
 //! If nothing was counted, the value is a plain 0, so that it cannot be taken for a small number.
 //! Its upper limit is then given once, below the table.
 
-use hbsim_base::statistics::{self, Bursts, Estimate, Interval};
+use hbsim_base::statistics::{self, Estimate, Interval};
 use hbsim_base::units::round_with;
 use hbsim_sim::results::{Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::{Scenario, worst_burst};
@@ -26,7 +26,8 @@ pub(super) fn burst_sentence(
     estimates: &Estimates,
 ) -> Option<String> {
     let counts = Vec::from_iter(runs.iter().map(|run| run.outcome.false_positives));
-    let without_bursts = statistics::count(&counts, Bursts::NONE).interval?;
+    let logs = runs.first()?.possible.bursts.false_positives.of_logs();
+    let without_bursts = statistics::count(&counts, logs).interval?;
     let with_bursts = estimates.get(Metric::FalsePositives)?.interval?;
     if with_bursts.high < NOTABLY_HIGHER * without_bursts.high {
         return None;
@@ -34,7 +35,7 @@ pub(super) fn burst_sentence(
 
     let (fault, nodes) = worst_burst(scenario)?;
     Some(format!(
-        "The upper limit of false positives is high, because {fault} can evict {nodes} nodes \
+        "The upper limit of false positives is high, because {fault} can affect {nodes} nodes \
          at once."
     ))
 }
@@ -53,8 +54,7 @@ pub(super) fn with_interval(estimate: Estimate, format: impl Fn(f64) -> String) 
     let value = format(estimate.value);
     let Some(Interval { low, high }) = estimate.interval else { return value };
 
-    // An interval from the value to infinity adds nothing. That of a maximum is such an interval,
-    // because further runs could only raise the maximum.
+    // An interval from the value to infinity adds nothing.
     let is_open = high.is_infinite() && (low == estimate.value || low.is_infinite());
     let mut ends =
         [low.max(0.0), high].map(|end| if end.is_finite() { format(end) } else { "∞".to_owned() });

@@ -102,7 +102,7 @@ pub(crate) fn check(
             &["messages_per_run", "memory_bytes_per_run"],
             vec![data_row.to_vec()],
         ),
-        warnings: scenario.warnings(),
+        warnings: scenario.warnings_with_predictions(),
         ..Report::of_blocks(vec![Block::Lines(text)])
     };
     Ok(CostEstimate { report, refusal: threads_or_refusal.err() })

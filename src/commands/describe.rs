@@ -80,8 +80,11 @@ pub(super) fn describe(
         numbers: numbers(resolved)?,
         parameters: parameters(scenario),
     };
-    let report =
-        Report { title: scenario.name.clone(), warnings: scenario.warnings(), ..Report::default() };
+    let report = Report {
+        title: scenario.name.clone(),
+        warnings: scenario.warnings_with_predictions(),
+        ..Report::default()
+    };
     Ok(report.with_object(&description))
 }
 

@@ -153,6 +153,9 @@ impl Job {
         };
         let mut cost = cost_of_cells(plan, session.admit(plan, keeps_runs_in_memory), clock)?;
         cost.report.warnings = self.warnings();
+        if let Command::Sweep(sweep) = &self.command {
+            cost.report.warnings.extend(sweep.timeout_warning());
+        }
         if session.has_protocols() {
             cost.report
                 .warnings

@@ -58,7 +58,6 @@ impl RunCommand {
             records,
             chart_data: &chart_data,
             shown: &workspace.shown_metrics,
-            sweep_command: &command_about("sweep", &self.input),
         };
         let mut report = texts_and_charts(&run_report, workspace)?;
         report.data = summary.table(&workspace.shown_metrics);

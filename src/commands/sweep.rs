@@ -91,12 +91,11 @@ impl SweepCommand {
         if notes.len() > MAX_NOTES {
             warnings.push(format!("{} more notes are not shown", notes.len() - MAX_NOTES));
         }
-        warnings.extend(self.timeout_warning());
         warnings
     }
 
     /// One warning for all cells whose timeout is too short for their interval.
-    fn timeout_warning(&self) -> Option<String> {
+    pub(super) fn timeout_warning(&self) -> Option<String> {
         let plan = &self.plan;
         let cells: Vec<u32> =
             (0..plan.cells()).filter(|cell| plan.has_too_short_timeout(*cell)).collect();

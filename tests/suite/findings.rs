@@ -152,8 +152,8 @@ fn a_goal_is_not_met_by_runs_that_happen_to_lack_a_long_pause_of_the_monitor() {
 
     assert_eq!(hbsim_with_input(scenario, &["run", "-"]).code, Some(1));
     let answer = text(scenario, "run -");
-    assert!(answer.contains("With 10 runs, not all goals are shown to be met."), "{answer}");
-    assert!(answer.contains("the pause in faults.0 can evict 1000 nodes at once"), "{answer}");
+    assert!(answer.contains("Not all goals are shown to be met."), "{answer}");
+    assert!(answer.contains("the pause in faults.0 can affect 1000 nodes at once"), "{answer}");
 }
 
 #[test]

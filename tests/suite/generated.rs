@@ -1,5 +1,6 @@
 //! The answers of the program hold for random scenarios, too.
 
+mod conclusions;
 mod presets;
 mod promises;
 mod regions;

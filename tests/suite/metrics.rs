@@ -100,7 +100,7 @@ fn the_time_to_detect_a_crash_again_is_undetected_downtime() {
 #[test]
 fn an_undetected_crash_has_an_infinite_detection_time() {
     for undetected in [
-        "{kind='crash',nodes='n1',at='5m',for='1s'},{kind='crash',nodes='m0',at='4m',for='2m'}",
+        "{kind='crash',nodes='n1',at='5m',for='9s'},{kind='crash',nodes='m0',at='4m',for='2m'}",
         "{kind='crash',nodes='n1',at='5m'},{kind='crash',nodes='m0',at='4m'}",
     ] {
         let faults = format!("faults=[{EARLY_CRASH},{undetected}]");
@@ -173,7 +173,7 @@ fn a_fault_that_happens_once_has_a_count_but_no_rate() {
             &[(Metric::FalsePositivesPerNodeDay, 28.8)],
         );
     }
-    assert_goal_missed(&[once], Metric::FalsePositivesPerNodeDay, "has no rate");
+    assert_goal_missed(&[once], Metric::FalsePositivesPerNodeDay, "would change in a longer run");
 }
 
 /// Two losses in a row cause a false positive: 0.9 × 0.1² × 86,400 times a day.

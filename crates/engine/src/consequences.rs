@@ -82,10 +82,10 @@ impl Consequences {
 
     #[inline]
     fn pass_on_verdicts(&mut self, now: Time) {
-        self.scorer.votes_changed(&self.verdicts, now);
         while let Some((subject, news)) = self.verdicts.news.pop_front() {
             self.pass_on(subject, news, now);
         }
+        self.scorer.votes_changed(&self.verdicts, now);
     }
 
     fn pass_on(&mut self, subject: NodeId, news: VerdictNews, now: Time) {

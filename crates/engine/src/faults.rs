@@ -28,6 +28,7 @@ use hbsim_base::config::{FileLoader, TableReader};
 use hbsim_base::logs::ReplayKind;
 use hbsim_base::units::{MinMax, Span, Time};
 
+use crate::metrics::RATE_TOLERANCE;
 use crate::protocol::cluster::Region;
 use crate::protocol::{Cluster, Fault, FaultContext, FaultEvent, NodeId, RandomStreams};
 use channel::Channel;
@@ -100,7 +101,7 @@ impl FaultConfig {
     }
 
     /// When the fault occurs and how long it lasts; `None` for the kinds `replay` and `none`.
-    fn timing(&self) -> Option<&FaultTiming> {
+    pub fn timing(&self) -> Option<&FaultTiming> {
         Some(match self {
             FaultConfig::Join(join) => &join.timing,
             FaultConfig::Partition(partition) => &partition.timing,
@@ -135,6 +136,18 @@ impl FaultConfig {
         // A network fault treats a fixed set such as "n0..n4" as one group.
         let are_one_group = self.is_between_hosts() && self.timing()?.hits_together(nodes);
         if are_one_group || nodes.is_all_at_once() { None } else { Some(nodes) }
+    }
+
+    /// Whether it can hit one of the nodes below this number.
+    pub fn can_hit_below(&self, number: u32, cluster: Cluster) -> bool {
+        self.target()
+            .is_some_and(|nodes| nodes.candidates(cluster).iter().any(|range| range.start < number))
+    }
+
+    /// Whether it makes links lose some of their packets.
+    pub fn adds_packet_loss(&self) -> bool {
+        matches!(self, FaultConfig::Degrade(degrade) if degrade.loss > 0.0)
+            || self.longest_replayed(ReplayKind::Loss).is_some()
     }
 
     /// Whether it is a crash, and no other kind of failure.
@@ -238,6 +251,18 @@ impl FaultConfig {
         }
         let timing = self.timing()?;
         if timing.is_random() { None } else { timing.period() }
+    }
+
+    /// Whether the measured time contains its fair share of it, so that a longer run has the same
+    /// rates.
+    pub fn is_steady(&self, measured: Range<Span>) -> bool {
+        if let Some(timing) = self.timing() {
+            return timing.is_steady(measured);
+        }
+        // A log with a fixed offset must be replayed a whole number of times, or very often.
+        let Some(period) = self.fixed_period() else { return true };
+        let replays = (measured.end - measured.start).seconds() / period.seconds();
+        replays.ceil() - replays.floor() <= RATE_TOLERANCE * replays
     }
 
     /// Moves the first start of a disturbance back by whole periods. Failures stay as they are.

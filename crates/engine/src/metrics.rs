@@ -6,17 +6,22 @@
 //! A metric is a formula over the records of runs. Over one record it gives a cell of `runs.csv`;
 //! over all records of a scenario it gives an estimate with its interval in `summary.csv`.
 
+mod delayed_detections;
 mod followed;
 mod formula;
 mod metric;
 mod run_record;
+mod steady_rates;
 
 use hbsim_base::statistics::{Bursts, Estimate, PooledSamples};
 
+pub use delayed_detections::PossibleDelays;
+use delayed_detections::with_one_more_delay;
 use followed::with_unfollowed_members;
 pub use formula::{DetectedBy, MetricFormula, Statistic};
 pub use metric::Metric;
 pub use run_record::{PossibleBursts, PossibleEvents, RunRecord, RunSink};
+pub use steady_rates::RATE_TOLERANCE;
 
 /// The estimates of all metrics for some runs.
 #[derive(Clone, Debug)]
@@ -33,7 +38,8 @@ impl Estimates {
             }
             let bursts = records.first().map_or(Bursts::NONE, |run| metric.bursts_in(run));
             let counted = metric.formula().estimate(records, &detection_times, bursts)?;
-            Some(with_unfollowed_members(counted, *metric, records))
+            let of_all_members = with_unfollowed_members(counted, *metric, records);
+            Some(with_one_more_delay(of_all_members, *metric, records, &detection_times))
         };
         Estimates(Metric::ALL.iter().map(estimate).collect())
     }

@@ -443,7 +443,7 @@ impl<D: Detector> FailureDetector<D> {
     /// An observer suspects a subject. Returns when to confirm that, unless it does so at once.
     fn suspect(&mut self, pair: IndexPair, slot: usize, now: Time) -> Option<Time> {
         let ids = pair.ids(&self.node_order);
-        let evidence = evidence::of_silence(self, pair, slot);
+        let evidence = evidence::of_silence(self, pair, slot, now);
 
         // The event log shows the reason: a closed connection, or a long silence.
         let mut silence = None;
@@ -514,7 +514,7 @@ impl<D: Detector> FailureDetector<D> {
     fn declare_in_slot(&mut self, pair: IndexPair, slot: usize, now: Time) {
         self.subjects[slot].opinion = Opinion::Dead;
         self.reset_recovery(slot);
-        let evidence = evidence::of_silence(self, pair, slot);
+        let evidence = evidence::of_silence(self, pair, slot, now);
         self.observers.report_death(pair.ids(&self.node_order), &evidence, now);
     }
 
@@ -658,7 +658,7 @@ impl<D: Detector> FailureDetector<D> {
         let evidence = match reason {
             // Includes the request sent at `since`, which may be the message that went missing.
             SuspicionReason::Silence(since) => {
-                self.observers.evidence_from(pair, self.slot(pair), Some(since), since)
+                self.observers.evidence_from(pair, self.slot(pair), Some(since), since..now)
             }
             SuspicionReason::ReportedByOther => SilenceEvidence::reported_by_other(),
         };

@@ -19,12 +19,14 @@
 
 mod causes;
 pub(crate) mod digest;
+mod due_heartbeats;
 mod evidence;
 mod examples;
 mod failures;
 mod false_positives;
 mod flicker;
 mod gauge;
+mod interruptions;
 mod leadership;
 mod measurement;
 pub(crate) mod message_counts;
@@ -46,6 +48,7 @@ use crate::truth::{Change, Condition};
 use crate::verdicts::{VerdictNews, Verdicts};
 use causes::Causes;
 pub use digest::Digest;
+pub(crate) use due_heartbeats::DueHeartbeats;
 pub(crate) use evidence::SilenceEvidence;
 use examples::Examples;
 use failures::Failures;
@@ -80,8 +83,9 @@ pub(crate) struct Scorer {
     leadership: LeadershipCounter,
     restarts: RestartCounter,
     examples: Examples,
-    /// 1 while two nodes vote against each other.
+    /// 1 while two nodes vote against each other, and a partition has a live node marked down.
     split_brain: Gauge,
+    split_brains: u64,
     /// How long each region had been silent when a global monitor noticed it.
     silent_regions: Durations,
 }
@@ -105,6 +109,7 @@ impl Scorer {
             restarts: RestartCounter::new(options.count_from),
             examples: Examples::default(),
             split_brain: Gauge::new(0, options.count_from),
+            split_brains: 0,
             silent_regions: Durations::default(),
             measurement,
         }
@@ -113,7 +118,7 @@ impl Scorer {
     /// The run ends.
     pub(crate) fn finish(mut self, end: Time) -> Outcome {
         let Measurement { cluster, options, .. } = self.measurement;
-        let mut outcome = Outcome { end, ..Outcome::default() };
+        let mut outcome = Outcome { end, split_brains: self.split_brains, ..Outcome::default() };
         self.failures.finish(end, &mut outcome);
         self.false_positives.finish(end, &mut outcome);
         self.wrong_opinions.finish(end, &mut outcome);
@@ -149,8 +154,8 @@ impl Scorer {
     // What is true.
 
     /// A fault of the scenario begins. It hits `node`, and the nodes that its effect names.
-    pub(crate) fn fault_started(&mut self, effect: &FaultEffect, node: Option<NodeId>, now: Time) {
-        self.examples.fault_started(&self.measurement, effect, node, now);
+    pub(crate) fn fault_started(&mut self, effect: &FaultEffect, node: Option<NodeId>) {
+        self.examples.fault_started(&self.measurement, effect, node);
     }
 
     /// A node has a new condition. If it crashes, it has watched these subjects until now.
@@ -301,7 +306,12 @@ impl Scorer {
 
     #[inline]
     pub(crate) fn votes_changed(&mut self, verdicts: &Verdicts, now: Time) {
-        self.split_brain.set(verdicts.votes.are_any_mutual().into(), now);
+        let is_split =
+            self.false_positives.down_by_partition > 0 && verdicts.votes.are_any_mutual();
+        if is_split && self.split_brain.value() == 0 {
+            self.split_brains += 1;
+        }
+        self.split_brain.set(is_split.into(), now);
     }
 
     pub(crate) fn verdict_changed(

@@ -19,6 +19,7 @@ mod manual_tests;
 mod network;
 mod node_selection;
 mod not_simulated;
+mod other_timeouts;
 mod parameters;
 mod reading;
 mod regions;
@@ -44,6 +45,7 @@ use hbsim_engine::detectors::{
 };
 use hbsim_engine::faults::{FaultConfig, NoFault};
 use hbsim_engine::load::{Backlogs, Load};
+use hbsim_engine::metrics::RATE_TOLERANCE;
 use hbsim_engine::network::{
     HEADER_BYTES, MAX_DATAGRAM_BYTES, Transport, exceeds_datagram, packet_count,
 };
@@ -65,6 +67,7 @@ pub(crate) use network::{DeliveryConfig, NetworkConfig};
 pub use node_selection::select_nodes;
 use not_simulated::NotSimulated;
 pub use not_simulated::{Affected, Omission};
+pub use other_timeouts::OtherTimeout;
 pub(crate) use parameters::Rule;
 pub use parameters::{Parameter, ParameterRole};
 pub use schema::{conditions_schema, scenario_schema};
@@ -281,6 +284,14 @@ impl Scenario {
         properties
     }
 
+    /// The same, with the times by which a run weighs causes. Those take longer to calculate.
+    pub(crate) fn properties_of_run(&self) -> Properties {
+        let mut properties = self.topology_properties();
+        properties.heartbeats.gap_after_failure = time_scale::longest_gap_after_failure(self);
+        properties.heartbeats.negligible_delay = time_scale::negligible_delay(self);
+        properties
+    }
+
     /// How the topology behaves without faults.
     pub fn topology_model(&self) -> TopologyModel {
         self.topology.model(self.cluster())
@@ -385,6 +396,16 @@ impl Scenario {
         time_scale::timeout(self)
     }
 
+    /// The timeouts that are in force besides that one and its confirmation.
+    pub fn other_timeouts(&self) -> Vec<(OtherTimeout, Span)> {
+        other_timeouts::other_timeouts(self)
+    }
+
+    /// The time that the settings allow for a detection.
+    pub fn time_to_detect(&self) -> Span {
+        time_scale::time_to_detect(self)
+    }
+
     /// How long a crashed node is silent before the detector suspects it, if that is known in
     /// advance.
     pub fn detector_silence(&self) -> Option<SilenceBeforeSuspicion> {
@@ -467,25 +488,16 @@ impl Scenario {
         timeout_keys::keys_of_timeout(self, key, timeout, interval, is_literal, round)
     }
 
-    /// The time limits that the scenario has besides the timeout of its detector, such as the probe
-    /// timeout. Each comes with its key. [`Scenario::start_limit`] is listed as
-    /// `verdict.initial_delay`, even if it comes from startup probes.
+    /// The time limits that a search can vary besides the timeout of the detector, each with its key.
+    /// [`Scenario::start_limit`] is listed as `verdict.initial_delay`, even if it comes from startup
+    /// probes.
     pub fn other_deadlines(&self) -> impl Iterator<Item = (&'static str, Span)> {
-        // Going through TOML finds a key by its name, whichever kind of topology has it.
-        let topology = toml::Value::try_from(&self.topology).ok();
-        let topology_value = |key| topology.as_ref()?.get(key)?.as_str()?.parse().ok();
-        let connections = self.network.connections();
-        let all = [
-            ("topology.probe_timeout", topology_value("probe_timeout")),
-            ("topology.renew_deadline", topology_value("renew_deadline")),
-            (
-                "network.reconnect_after",
-                connections.gives_up_on_late_reply.then_some(connections.reconnect_after),
-            ),
-            ("topology.stall_limit", self.topology_properties().process.stall_limit),
-            ("verdict.initial_delay", self.start_limit()),
-        ];
-        all.into_iter().filter_map(|(key, value)| Some((key, value?)))
+        use OtherTimeout::{Probe, Reconnection, Renewal, Stall};
+        self.other_timeouts()
+            .into_iter()
+            .filter(|(timeout, _)| [Probe, Renewal, Reconnection, Stall].contains(timeout))
+            .map(|(timeout, length)| (timeout.key(), length))
+            .chain(self.start_limit().map(|limit| ("verdict.initial_delay", limit)))
     }
 }
 
@@ -603,7 +615,6 @@ impl Scenario {
     }
 
     /// The positions of the faults that disturb living nodes once per run, however long the run is.
-    /// With such a fault, false positives have no rate.
     pub fn one_off_faults(&self) -> impl Iterator<Item = usize> {
         (0..self.faults.len()).filter(|position| {
             let fault = &self.faults[*position];
@@ -612,6 +623,32 @@ impl Scenario {
                     .disturbance_timing()
                     .is_some_and(|timing| timing.is_one_off(self.warmup..self.duration))
         })
+    }
+
+    /// The faults of which the measured time has more or less than its share.
+    pub(crate) fn unsteady_faults(&self) -> impl Iterator<Item = &FaultConfig> {
+        self.faults.iter().filter(|fault| {
+            !fault.is_steady(self.warmup..self.duration) && !self.has_no_effect(fault)
+        })
+    }
+
+    /// Whether the detector needs a notable part of the measured time to settle.
+    pub(crate) fn settles_late(&self) -> bool {
+        time_scale::time_to_settle(self)
+            > self.warmup + (self.duration - self.warmup).fraction(RATE_TOLERANCE)
+    }
+
+    /// Whether periodic faults shift against each other, and do not meet in all ways within a run.
+    /// With periods of 120 s and 121 s, that takes four hours.
+    pub(crate) fn has_unfinished_cycle(&self) -> bool {
+        let disturbances =
+            self.faults.iter().filter(|fault| !fault.stops_nodes() && !self.has_no_effect(fault));
+        let periods =
+            Vec::from_iter(disturbances.filter_map(FaultConfig::fixed_period).map(Span::nanos));
+        let Some(&longest) = periods.iter().max() else { return false };
+        let mut multiples = (1..=(self.duration - self.warmup).nanos().div_ceil(longest))
+            .map(|count| count * longest);
+        !multiples.any(|time| periods.iter().all(|period| time.is_multiple_of(*period)))
     }
 
     /// Whether a fault makes some node answer late for as long as it lasts.
@@ -653,6 +690,7 @@ impl Scenario {
                 || fault.as_permanent(self.warmup..self.duration).is_some()
         });
         are_faults_typical
+            && self.unsteady_faults().all(FaultConfig::stops_nodes)
             && self.restart_policy().is_none_or(|restart| restart.takes < self.duration)
     }
 
@@ -791,6 +829,11 @@ impl Scenario {
     /// Warnings about settings that are valid but probably not intended.
     pub fn warnings(&self) -> Vec<String> {
         warnings::warnings(self)
+    }
+
+    /// The same, and what will probably go wrong. That is for commands that simulate nothing.
+    pub fn warnings_with_predictions(&self) -> Vec<String> {
+        [self.warnings(), warnings::predictions(self)].concat()
     }
 
     /// The warnings about settings that were overridden or have no effect. Unlike most other

@@ -232,7 +232,7 @@ fn start_engine(
     }
 
     // If a protocol of the user's own fails, the engine unwinds with a `ProtocolFailure`.
-    let properties = first.topology_properties();
+    let properties = first.properties_of_run();
     let simulate =
         || hbsim_engine::simulate(&first.topology, properties, setup, &policies, control);
     match catch_unwind(AssertUnwindSafe(simulate)) {
@@ -303,6 +303,15 @@ fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
             .iter()
             .any(|fault| fault.kind() == kind || fault.longest_replayed(replayed).is_some())
     };
+
+    let cluster = scenario.cluster();
+    let (failures, disturbances): (Vec<_>, Vec<_>) =
+        scenario.unsteady_faults().partition(|fault| fault.stops_nodes());
+    // While the only monitor is down, no time counts for the rates.
+    let loses_some_observers = cluster.non_members() > 1
+        && failures.iter().any(|fault| fault.implementation().affects_observers(&cluster));
+    let first_verdict = Span::from_seconds(scenario.time_scale().timeout);
+
     let possible = PossibleEvents {
         relayed_opinions: scenario.topology_properties().relays_opinions,
         opinions_without_causes: scenario.topology_properties().has_tables(),
@@ -310,7 +319,13 @@ fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
         partitions: has_fault("partition", ReplayKind::Outage),
         pauses: has_fault("pause", ReplayKind::Pause),
         several_regions: scenario.network.regions.len() > 1,
-        one_off_fault: scenario.one_off_faults().next().is_some(),
+        time_to_detect: scenario.time_to_detect(),
+        unsteady_disturbances: !disturbances.is_empty()
+            || scenario.has_unfinished_cycle()
+            || first_verdict.times(2) > scenario.duration,
+        unsteady_failures: !failures.is_empty() || scenario.restart_policy().is_some(),
+        unsteady_observers: loses_some_observers || scenario.settles_late(),
+        members_observe: cluster.non_members() == 0,
         stands_for_long_term: scenario.clients.is_some() && scenario.shows_long_term(),
         bursts: possible_bursts(scenario),
     };
@@ -331,7 +346,7 @@ fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
 
     RunRecord {
         clients: client_outcome,
-        ..RunRecord::new(run, output, counted_time, scenario.cluster().nodes(), possible)
+        ..RunRecord::new(run, output, counted_time, cluster.nodes(), possible)
     }
 }
 

@@ -43,6 +43,27 @@ pub fn theory_claims(scenario: &Scenario, records: &[RunRecord]) -> Vec<TheoryCl
     claims
 }
 
+/// The messages per second while all nodes are up, if they are down for a noticeable share of these
+/// runs, and a formula is known.
+pub fn messages_while_all_are_up(scenario: &Scenario, records: &[RunRecord]) -> Option<f64> {
+    /// A reader who checks a rate in their head does not notice less.
+    const NOTICEABLE: f64 = 1.02;
+    let rate = |up_share| match messages::messages_per_second(scenario, up_share).value {
+        PredictedValue::Exactly(rate)
+        | PredictedValue::AtMost(rate)
+        | PredictedValue::AtLeast(rate) => Some(rate),
+        PredictedValue::Unknown(_) => None,
+    };
+    let measured = records.iter().map(|run| run.sent() as f64 / run.counted_s).sum::<f64>()
+        / records.len() as f64;
+    let with_all = rate(1.0)?;
+    let with_crashes = rate(up_share(scenario, records))?;
+
+    // The formula is only trusted if it explains what was measured.
+    let explains_runs = measured.max(with_crashes) < NOTICEABLE * measured.min(with_crashes);
+    (explains_runs && with_all > NOTICEABLE * measured).then_some(with_all)
+}
+
 /// The mean share of members that are up, provided that no watched monitor crashes.
 fn up_share(scenario: &Scenario, records: &[RunRecord]) -> f64 {
     if records.is_empty() {

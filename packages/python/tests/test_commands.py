@@ -194,8 +194,8 @@ def test_errors_say_what_is_wrong(function: Callable[[], object], error: type[Ex
 
 
 def test_a_warning_names_the_line_of_the_user() -> None:
-    with pytest.warns(UserWarning, match="^a timeout of 900ms is too short") as warnings:
-        hbsim.run("small.toml", {"detector.timeout": "900ms"})
+    with pytest.warns(UserWarning, match="^the time to start") as warnings:
+        hbsim.run("small.toml", {"cluster.startup": "1s"})
     assert [warning.filename for warning in warnings] == [__file__]
 
 

@@ -255,7 +255,7 @@ def test_only_intact_parts_are_used_and_other_files_stay() -> None:
 
 
 def test_options_warnings_and_goals_are_the_same_with_an_executor() -> None:
-    changes = {"timeout": "900ms", "expect": [{"metric": "false_positives", "below": 1}]}
+    changes = {"timeout": "900ms", "startup": "1s", "expect": [{"metric": "false_positives", "below": 1}]}
     options: hbsim.Options = {"all_columns": True, "detections": True, "nodes": 5, "seed": 3, "replications": 2}
     outcomes = []
     for out, executor in [("alone", None), ("shared", ImmediateExecutor())]:

@@ -25,15 +25,17 @@ pub(crate) struct Column {
     name: &'static str,
     /// Intervals in all columns would make the usual table hard to read.
     pub has_interval: bool,
+    /// Whether it has the total of all runs, as a goal does.
+    pub sums_runs: bool,
 }
 
 impl Column {
     const fn plain(metric: Metric, name: &'static str) -> Column {
-        Column { metric, name, has_interval: false }
+        Column { metric, name, has_interval: false, sums_runs: false }
     }
 
     const fn with_interval(metric: Metric, name: &'static str) -> Column {
-        Column { metric, name, has_interval: true }
+        Column { metric, name, has_interval: true, sums_runs: false }
     }
 
     /// A column with the name that `--show` and the CSV have for it.
@@ -63,7 +65,13 @@ impl Column {
     }
 
     pub(super) fn heading(self) -> String {
-        let unit = if self.metric.formula().is_total() { "\nper run" } else { "" };
+        let unit = if self.sums_runs {
+            "\nin all runs"
+        } else if self.metric.formula().is_total() {
+            "\nper run"
+        } else {
+            ""
+        };
         format!("{}{unit}", self.name)
     }
 
@@ -158,14 +166,15 @@ pub(crate) fn main_columns(table: &Alternatives) -> Vec<Column> {
     // Each goal gets a column, before the costs.
     let costs = cost_columns(table);
     for goal in table.visible_rows().flat_map(|one| &one.goals) {
+        let sums_runs = goal.metric.formula().is_total();
         // A column of `DetectedMean` also serves a goal on `DetectionMean`. The two are equal,
         // unless undetected crashes make `DetectionMean` infinite.
         let has_column = columns.iter().chain(&costs).any(|column| {
-            column.metric == goal.metric
+            (column.metric == goal.metric && column.sums_runs == sums_runs)
                 || (column.metric == Metric::DetectedMean && goal.metric == Metric::DetectionMean)
         });
         if !has_column {
-            columns.push(Column::of(goal.metric));
+            columns.push(Column { sums_runs, ..Column::of(goal.metric) });
         }
     }
     columns.extend(costs);

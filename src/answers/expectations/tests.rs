@@ -92,6 +92,7 @@ fn expectation(metric: &str, bound: &str) -> Expectation {
 
 fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult {
     let summary = Summary {
+        longest_without_verdict: Span::ZERO,
         rare_faults: Vec::new(),
         setting: Default::default(),
         findings: Vec::new(),
@@ -467,6 +468,7 @@ fn a_goal_is_met_or_missed_only_if_its_whole_interval_is() {
 fn a_goal_on_the_detection_time_is_missed_if_an_unnoticed_crash_lasted_longer() {
     for (seconds, grade) in [(4, Grade::Met), (9, Grade::Missed)] {
         let mut runs = [3, 3].map(|seconds| run_with_detections([seconds]));
+        runs[0].possible.time_to_detect = Span::from_secs(5);
         let detected = runs[0].outcome.crashes[0];
         let restarted = Some(Time::ZERO + Span::from_secs(seconds));
         runs[0].outcome.crashes.push(CrashRecord { declared: None, restarted, ..detected });

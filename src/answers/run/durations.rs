@@ -1,15 +1,13 @@
 //! How long the false positives lasted, and what caused them.
 //!
-//! A run counts them by [`DurationClass`], such as "10 ms to 100 ms". Very brief ones are *near
-//! misses*: a slightly longer timeout may have avoided them.
+//! A run counts them by [`DurationClass`], such as "10 ms to 100 ms".
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use hbsim_base::units::{percent, short_duration};
 use hbsim_report::chart::{Chart, Drawing, ErrorBar};
-use hbsim_sim::results::{Cause, DurationClass, Metric};
-use hbsim_sim::scenario::ParameterRole;
+use hbsim_sim::results::{Cause, DurationClass};
 
 use super::RunReport;
 use crate::answers::causes::CAUSES;
@@ -17,8 +15,6 @@ use crate::answers::charts::{round_for_chart, share_axis};
 
 /// More bars would not fit on one screen with the table.
 const MAX_BARS: usize = 6;
-/// A timeout that grows by at most this share is only slightly longer.
-const SLIGHT_INCREASE: f64 = 0.1;
 
 /// Counts the false positives of all runs by their duration and, if it is known, their cause.
 fn false_positives_by_duration(
@@ -72,36 +68,6 @@ pub(super) fn durations_chart(report: &RunReport<'_>) -> Option<Chart> {
         format!("How long were living nodes marked down{and_why}?"),
         format!("The largest bar is {}, with {}.", largest.name, percent(largest.value)),
         Drawing::ErrorBars { x: share_axis("share of the false positives, by duration"), bars },
-    ))
-}
-
-/// Says so if the heartbeat that would have prevented most false positives only just came late.
-pub(super) fn longer_timeout_hint(report: &RunReport<'_>) -> Option<String> {
-    let scenario = report.scenario;
-    // In an exercise, the student is to find the remedy without help.
-    if scenario.is_exercise() || !scenario.knows_causes() {
-        return None;
-    }
-
-    let brief = DurationClass::UpTo(scenario.timeout().shortest()?.scaled(SLIGHT_INCREASE));
-    let mut near_misses = 0.0;
-    for ((duration, cause), count) in false_positives_by_duration(report) {
-        // After its own pause, an observer corrects itself at once, however late it is.
-        if duration <= brief && cause != Some(Cause::ObserverPause) {
-            near_misses += count as f64;
-        }
-    }
-    // The hint needs more than half of the false positives to be near misses.
-    if 2.0 * near_misses <= report.total(Metric::FalsePositives) {
-        return None;
-    }
-
-    let parameter = scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
-    let key = parameter.map_or(scenario.timeout_key().path, |parameter| &parameter.name);
-    Some(format!(
-        "Most were very brief, so a slightly longer timeout may avoid them.\n\
-         Raise {key}, or try other values with:\n{}",
-        report.sweep_command
     ))
 }
 

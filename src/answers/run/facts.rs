@@ -8,6 +8,7 @@ use hbsim_base::units::{
 };
 use hbsim_sim::model::SilentRegion;
 use hbsim_sim::results::{FLAP_WITHIN, Metric};
+use hbsim_sim::theory::messages_while_all_are_up;
 
 use super::RunReport;
 use crate::answers::causes::FAILURE_CAUSES;
@@ -62,15 +63,13 @@ fn detection_fact(report: &RunReport<'_>) -> String {
             "none, because no crash was noticed"
         } else if report.total(Metric::AlreadyDead) > 0.0 {
             "none, because no node that crashed was still trusted"
+        } else if report.total(Metric::Crashes) > 0.0 {
+            "unknown, because each run ends before a detection"
         } else {
             "no crash to detect"
         };
         return reason.to_owned();
     };
-
-    if report.total(Metric::Pending) == report.total(Metric::Crashes) {
-        return "unknown, because each run ends before a detection".to_owned();
-    }
 
     let mut parts = Vec::new();
     if mean.value.is_finite() {
@@ -89,7 +88,7 @@ fn detection_fact(report: &RunReport<'_>) -> String {
 }
 
 fn false_positive_fact(report: &RunReport<'_>) -> String {
-    let rate = report.false_positive_rate();
+    let rate = report.summary.estimate(Metric::FalsePositivesPerNodeDay);
     let per_run = match report.summary.estimate_for_display(Metric::FalsePositivesPerRun) {
         Some(per_run) if report.total(Metric::FalsePositives) > 0.0 => per_run,
         _ => {
@@ -378,8 +377,10 @@ fn cost_fact(report: &RunReport<'_>) -> Option<String> {
         1 => "all through one monitor".to_owned(),
         _ => format!("busiest node {} messages/s", short_number(busiest)),
     };
+    let with_all = messages_while_all_are_up(report.scenario, report.records)
+        .map_or(String::new(), |rate| format!(" ({} while all nodes are up)", short_number(rate)));
     Some(format!(
-        "{} messages/s, {}, {bottleneck}",
+        "{} messages/s{with_all}, {}, {bottleneck}",
         short_number(messages),
         byte_rate(report.value(Metric::BytesPerSecond)?)
     ))

@@ -4,8 +4,8 @@
 //! give no reason to mention that topic, for example because its metric has no value.
 
 use hbsim_base::units::{counted, format_number, how_often, percent, short_duration, short_number};
-use hbsim_sim::model::{Authority, FaultConfig, SilentRegion};
-use hbsim_sim::results::Metric;
+use hbsim_sim::model::SilentRegion;
+use hbsim_sim::results::{DetectedBy, Metric};
 
 use super::RunReport;
 use crate::answers::causes::{CAUSES, NamedCause, main_causes};
@@ -29,7 +29,6 @@ pub(super) fn answer(report: &RunReport<'_>) -> String {
         // What else went wrong. Unlike a `Finding`, it is only told of a single scenario.
         killed_sentence(report),
         unmonitored_sentence(report),
-        no_majority_sentence(report),
         split_brain_sentence(report),
         silent_region_sentence(report),
         // The detection time, and what it leaves out.
@@ -56,8 +55,9 @@ fn split_brain_sentence(report: &RunReport<'_>) -> Option<String> {
 
     let total = report.total(Metric::SplitBrain);
     let mean_wrong_opinion_s = report.value(Metric::WrongOpinionMean).unwrap_or(0.0);
-    let is_lasting = total > LASTING_SPLIT * mean_wrong_opinion_s * report.partitions();
-    (is_lasting && report.total(Metric::FalsePositivesPartition) > 0.0).then(|| {
+    let count = report.sum_over_runs(|run| run.outcome.split_brains as f64);
+    let is_lasting = total > LASTING_SPLIT * mean_wrong_opinion_s * count;
+    is_lasting.then(|| {
         format!(
             "The two sides mark each other down for {}: a split brain.",
             report.total_time_text(total)
@@ -92,30 +92,6 @@ fn killed_sentence(report: &RunReport<'_>) -> Option<String> {
     Some(sentence)
 }
 
-/// Says so if the majority decides, but the cluster is split into minorities.
-fn no_majority_sentence(report: &RunReport<'_>) -> Option<String> {
-    let scenario = report.scenario;
-    if scenario.topology_properties().authority != Authority::Majority
-        || report.total(Metric::SplitBrain) == 0.0
-    {
-        return None;
-    }
-
-    let members = scenario.cluster().members;
-    let is_split_by_fault = scenario.faults.iter().any(|fault| match fault {
-        FaultConfig::Partition(partition) => partition.leaves_no_majority(members),
-        _ => false,
-    });
-    // Links that lose everything can split a cluster, too. If one side had a majority, it would
-    // keep its own nodes up, so at most half of the nodes would stay marked down.
-    let is_split_by_links = scenario.network.deliveries().any(|link| link.loss >= 1.0)
-        && 2.0 * report.per_run(Metric::StuckDown) > f64::from(members);
-
-    (is_split_by_fault || is_split_by_links).then(|| {
-        "The cluster is split, and no side has a majority: the others outvote each.".to_owned()
-    })
-}
-
 /// Says how a global monitor reacts when a region stops reporting, if that happens at least once
 /// per run on average.
 fn silent_region_sentence(report: &RunReport<'_>) -> Option<String> {
@@ -137,7 +113,12 @@ fn detection_sentence(report: &RunReport<'_>) -> Option<String> {
     if report.total(Metric::Detected) == 0.0 {
         let already_dead = report.total(Metric::AlreadyDead);
         let are_all_dead = already_dead > 0.0 && already_dead == report.total(Metric::Crashes);
-        return are_all_dead.then(|| "Each node that fails is already marked down.".to_owned());
+        if are_all_dead {
+            return Some("Each node that fails is already marked down.".to_owned());
+        }
+        let are_too_short =
+            report.total(Metric::Pending) > 0.0 && report.total(Metric::Undetected) == 0.0;
+        return are_too_short.then(|| format!("The runs end before a {crash} can be detected."));
     }
 
     let mean = short_duration(report.value(Metric::DetectedMean)?);
@@ -157,8 +138,9 @@ fn detection_sentence(report: &RunReport<'_>) -> Option<String> {
 
 /// Names the crashes that have no detection time because they were over too soon.
 fn unnoticed_sentence(report: &RunReport<'_>) -> Option<String> {
-    let longest = short_duration(report.value(Metric::UnnoticedMax)?);
-    let unnoticed = report.total(Metric::Unnoticed);
+    let lengths = DetectedBy::Authority.too_short(report.records);
+    let longest = short_duration(lengths.iter().max()?.seconds());
+    let unnoticed = lengths.len() as f64;
     Some(format!(
         "The detection time leaves out {} of {}, because the node is back before the cluster \
          notices, after at most {longest}.",
@@ -216,7 +198,7 @@ fn recurring_false_positives_sentence(report: &RunReport<'_>) -> String {
     }
 
     let cause = cause_clause(report);
-    let Some(rate) = report.false_positive_rate() else {
+    let Some(rate) = report.summary.estimate(Metric::FalsePositivesPerNodeDay) else {
         return match count / report.runs() {
             1.0 => format!("A living node is declared dead once per run{cause}."),
             times => format!(
@@ -225,7 +207,7 @@ fn recurring_false_positives_sentence(report: &RunReport<'_>) -> String {
             ),
         };
     };
-    if count < MIN_EVENTS_FOR_RATE {
+    if count < MIN_EVENTS_FOR_RATE || rate.value == 0.0 {
         format!(
             "{} occurred in {}{cause}.",
             counted(count, "false positive"),

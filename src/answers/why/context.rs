@@ -9,6 +9,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use hbsim_base::units::{Time, TimeRange};
@@ -223,15 +224,39 @@ impl<'a> IncidentContext<'a> {
         time: Time,
         has_effect: fn(&FaultEffect) -> bool,
     ) -> Option<&Period> {
-        self.last_fault_where(time, |fault| has_effect(&fault.effect) && fault.node == Some(node))
+        self.faults_until(time, |fault| has_effect(&fault.effect) && fault.node == Some(node))
+            .last()
     }
 
-    pub(super) fn last_fault_where(
+    /// The fault that has covered most of a period, or else the last one before it.
+    pub(super) fn longest_fault(
+        &self,
+        during: Range<Time>,
+        is_wanted: impl Fn(&ActiveFault) -> bool,
+    ) -> Option<&Period> {
+        self.faults_until(during.end, is_wanted).max_by_key(|period| {
+            let start = period.from.max(during.start);
+            period.until.min(during.end).max(start) - start
+        })
+    }
+
+    /// Whether a fault keeps this node from sending and reading messages.
+    pub(super) fn pauses(&self, fault: &ActiveFault, node: NodeId) -> bool {
+        let is_paused = if fault.effect.stalls_application() {
+            let process = self.scenario.topology_properties().process;
+            process.application_sends || (node == self.subject && process.needs_application())
+        } else {
+            matches!(fault.effect, FaultEffect::Pause(_))
+        };
+        is_paused && fault.node == Some(node)
+    }
+
+    fn faults_until(
         &self,
         time: Time,
         is_wanted: impl Fn(&ActiveFault) -> bool,
-    ) -> Option<&Period> {
-        self.periods.iter().rfind(|period| {
+    ) -> impl Iterator<Item = &Period> {
+        self.periods.iter().filter(move |period| {
             let Event::FaultStarted(fault) = &period.event else { return false };
             period.from <= time && is_wanted(fault)
         })
@@ -297,7 +322,7 @@ pub(super) fn concerns_pair(
         FaultEffect::Partition(partition) => {
             // Ask the model of the network whether this partition alone separates the two.
             let mut partitions = Partitions::default();
-            partitions.start(fault.id, partition, scenario.cluster(), fault.node);
+            partitions.start(fault.id, partition, scenario.cluster(), fault.node, Time::ZERO);
             // A partition without a channel blocks all of them, so it is enough to test the first.
             let blocks =
                 |from, to| partitions.blocks_channel(partition.channel.unwrap_or(0), from, to);

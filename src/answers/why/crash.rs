@@ -20,6 +20,7 @@ use hbsim_sim::model::{Authority, CheckSchedule, FaultEffect, NodeRole, Opinion}
 use hbsim_sim::results::{CrashOutcome, CrashRecord};
 use hbsim_sim::scenario::Timeout;
 
+use super::wrong_opinion::duration_text;
 use super::{Incident, IncidentContext, IncidentReport, format_duration, format_time};
 use crate::answers::findings::NOBODY_CAN_DECIDE;
 
@@ -175,11 +176,10 @@ impl Detection<'_> {
         let observer = self.observer_name();
         let pause_name = format!("while {observer} was paused");
         let pause_advice =
-            format!("Most of it was a pause of {observer}. Only a shorter pause would help.");
+            format!("The longest part was a pause of {observer}. Only a shorter pause would help.");
         for period in &self.context.periods {
             if let Event::FaultStarted(fault) = &period.event
-                && let FaultEffect::Pause(_) = fault.effect
-                && fault.node == self.context.observer
+                && self.context.observer.is_some_and(|node| self.context.pauses(fault, node))
                 && period.from < until
             {
                 self.add(period.from, name, advice);
@@ -199,7 +199,23 @@ impl Detection<'_> {
         let starts_watching = |event: &Event| context.starts_watching(event);
         if let Some(started) = self.time_of_last(first_detected, starts_watching) {
             let name = format!("until {} started to watch it", self.observer_name());
-            self.add(started, &name, "Most of it passed before its observer started to watch it.");
+            let mut advice =
+                "The longest part passed before its observer started to watch it.".to_owned();
+            let cluster = context.scenario.cluster();
+            let predecessor = context.down.iter().find(|(node, since)| {
+                *since < started
+                    && !cluster.is_member(*node)
+                    && context.observer.is_some_and(|observer| {
+                        cluster.role(observer) == cluster.role(*node)
+                            && context.scenario.group_of(observer)
+                                == context.scenario.group_of(*node)
+                    })
+            });
+            if let Some(&(node, since)) = predecessor {
+                advice +=
+                    &format!(" {} had been down since {}.", context.name(node), format_time(since));
+            }
+            self.add(started, &name, &advice);
         }
 
         // Then the first observer detects the crash. If a detector has recorded the silence that it
@@ -216,18 +232,20 @@ impl Detection<'_> {
         // Finally, the cluster comes to its verdict.
         if let Some(decidable) = self.crash.decidable_again {
             let name = "until enough observers were alive to decide";
-            self.add(decidable, name, "Most of it passed while nobody could decide.");
+            self.add(decidable, name, "The longest part passed while nobody could decide.");
         }
-        let dissemination = "Most of it was the dissemination. Faster messages, or messages to \
+        let dissemination = "The longest part was the dissemination. Faster messages, or messages to \
             more nodes, would help.";
         let advice = match context.scenario.topology_properties().authority {
             Authority::Majority => dissemination,
             _ if first_detected > crashed => {
-                "Most of it was the agreement between observers. A smaller quorum, or fewer steps \
+                "The longest part was the agreement between observers. A smaller quorum, or fewer steps \
                  between the observers and the node that decides, would help."
             }
             // An observer already considered the node dead when it crashed.
-            _ => "Most of it passed before the node that decides for the cluster declared it dead.",
+            _ => {
+                "The longest part passed before the node that decides for the cluster declared it dead."
+            }
         };
         self.add(declared, "until it was declared dead for the cluster", advice);
     }
@@ -265,9 +283,9 @@ impl Detection<'_> {
         }
 
         let advice = match scenario.detector.check {
-            CheckSchedule::Timer => "Most of it passed before the next check.",
+            CheckSchedule::Timer => "The longest part passed before the next check.",
             CheckSchedule::Scan { .. } | CheckSchedule::Bucket(_) => {
-                "Most of it passed before the next periodic check. More frequent checks or check = \
+                "The longest part passed before the next periodic check. More frequent checks or check = \
                  \"timer\" would help."
             }
         };
@@ -281,13 +299,13 @@ impl Detection<'_> {
         self.add(
             delayed.unwrap_or(first_detected),
             "while it was only suspected",
-            "Most of it was the confirmation. A shorter confirm_after would help, but leaves less \
+            "The longest part was the confirmation. A shorter confirm_after would help, but leaves less \
              time for a late heartbeat.",
         );
         self.add(
             first_detected,
             "while the verdict was delayed by verdict.limit",
-            "Most of it was the delay by verdict.limit. A higher rate would help, but limits false \
+            "The longest part was the delay by verdict.limit. A higher rate would help, but limits false \
              positives less.",
         );
     }
@@ -302,13 +320,13 @@ impl Detection<'_> {
             self.add_with_pauses(
                 suspected,
                 "until an observer suspected it",
-                "Most of it passed before a probe failed. A shorter interval or a shorter probe \
+                "The longest part passed before a probe failed. A shorter interval or a shorter probe \
                  timeout would help.",
             );
             self.add(
                 first_detected,
                 "while it was only suspected",
-                "Most of it was the suspicion. A shorter one would help, but leaves less time to \
+                "The longest part was the suspicion. A shorter one would help, but leaves less time to \
                  refute it.",
             );
         }
@@ -329,7 +347,7 @@ impl Detection<'_> {
         self.add_with_pauses(
             first_detected,
             "until the first observer declared it dead",
-            "Most of it passed before the first observer declared it dead. A shorter timeout would \
+            "The longest part passed before the first observer declared it dead. A shorter timeout would \
              help.",
         );
     }
@@ -349,10 +367,11 @@ impl Detection<'_> {
         }
 
         let Some(longest_gap) = arrivals.windows(2).map(|pair| pair[1] - pair[0]).max() else {
-            return "Most of it was the timeout. A shorter one causes more wrong opinions.".into();
+            return "The longest part was the timeout. A shorter one causes more wrong opinions."
+                .into();
         };
         format!(
-            "Most of it was the timeout. The longest gap between the last {} messages that {} \
+            "The longest part was the timeout. The longest gap between the last {} messages that {} \
              received from {} was {}, and a timeout shorter than that causes wrong opinions.",
             arrivals.len(),
             self.observer_name(),
@@ -378,7 +397,7 @@ impl Detection<'_> {
 /// recorded, so it is the same as in `hbsim run`.
 fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String {
     let subject = context.subject_name();
-    let reason = match crash.outcome() {
+    let reason = match crash.outcome(context.scenario.time_to_detect()) {
         CrashOutcome::Detected | CrashOutcome::AlreadyDead => {
             return format!(
                 "The cluster had not trusted {subject} again since an earlier verdict, so \
@@ -414,15 +433,14 @@ fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String
     }
 }
 
-/// Names a pause of the observer that lasted beyond the end of the crash.
+/// Names the longest pause of the observer during the crash.
 fn paused_observer_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> Option<String> {
     let observer = context.observer?;
     let end = crash.restarted.unwrap_or(Time::ZERO + context.scenario.duration);
-    let pause =
-        context.last_fault(observer, end, |effect| matches!(effect, FaultEffect::Pause(_)))?;
+    let pause = context.longest_fault(crash.at..end, |fault| context.pauses(fault, observer))?;
     let name = context.name(observer);
-    (pause.until >= end)
-        .then(|| format!(" Its observer {name} had been paused since {}.", format_time(pause.from)))
+    (pause.until > crash.at)
+        .then(|| format!(" Its observer {name} was paused{}.", duration_text(Some(pause))))
 }
 
 /// Names a lost quorum, or the crash of the one machine that decides. `None` if it is neither.
@@ -473,7 +491,10 @@ fn crashed_observer_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> 
             "A standby would help. If a whole region crashes, only topology.silent_region = \
              \"dead\" does."
         }
-        _ => "Another observer, such as a standby monitor, would help.",
+        NodeRole::Monitor if context.scenario.cluster().monitors == 1 => {
+            "Another observer, such as a standby monitor, would help."
+        }
+        _ => "No other observer took its place.",
     };
     let name = context.name(observer);
     Some(format!(" Its observer {name} crashed at {}. {remedy}", format_time(down.from)))

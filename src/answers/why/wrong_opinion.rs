@@ -157,7 +157,7 @@ impl Investigation<'_> {
                 because("messages arrived faster than they were handled", self.overload_details())
             }
             Cause::Loss => because("messages were lost", self.loss_details()),
-            Cause::StartUp => because("no heartbeat had arrived yet", self.start_up_details()),
+            Cause::StartUp => self.diagnose_start(),
             Cause::Latency => because("no heartbeat arrived in time", self.latency_details()),
         }
     }
@@ -168,7 +168,7 @@ impl Investigation<'_> {
         match opinion.cause {
             Cause::Partition => remedies::quorum(incident, try_setting),
             Cause::ObserverPause => {
-                let pause = self.last_pause(opinion.pair.observer)?;
+                let pause = self.longest_pause(opinion.pair.observer)?;
                 remedies::pause_guard(incident, pause, try_setting)
             }
             Cause::Overload => remedies::capacity(incident, try_setting)
@@ -301,7 +301,7 @@ impl Investigation<'_> {
 
     fn partition_details(&self) -> String {
         let Self { context, opinion, observer, subject, .. } = self;
-        let partition = context.last_fault_where(opinion.start, |fault| {
+        let partition = context.longest_fault(self.last_heartbeat_sent..opinion.start, |fault| {
             matches!(fault.effect, FaultEffect::Partition(_))
         });
         let duration = duration_text(partition);
@@ -316,7 +316,7 @@ impl Investigation<'_> {
 
     fn diagnose_pause(&self) -> Diagnosis {
         let subject = self.subject;
-        let duration = duration_text(self.last_pause(self.context.subject));
+        let duration = duration_text(self.longest_pause(self.context.subject));
         Diagnosis {
             summary: format!("{subject} was paused"),
             details: format!("{subject} could not send, because it was paused{duration}."),
@@ -350,7 +350,7 @@ impl Investigation<'_> {
     fn diagnose_observer_pause(&self) -> Diagnosis {
         let Self { opinion, observer, subject, .. } = self;
         let summary = format!("{observer} itself was paused");
-        let duration = duration_text(self.last_pause(opinion.pair.observer));
+        let duration = duration_text(self.longest_pause(opinion.pair.observer));
         let waiting = match opinion.missing.receiver_paused {
             0 => String::new(),
             waiting => format!(", when {} arrived", count_text(waiting, "message")),
@@ -438,28 +438,36 @@ impl Investigation<'_> {
 
     /// Says since when the observer had waited for the first heartbeat: since a restart of the
     /// subject, or since it began to watch, whichever was later.
-    fn start_up_details(&self) -> String {
+    fn diagnose_start(&self) -> Diagnosis {
         let Self { context, observer, subject, .. } = self;
         let watching = context.events.iter().rfind(|logged| {
             logged.at <= self.opinion.start && context.starts_watching(&logged.event)
         });
         let watched_since = watching.map_or(Time::ZERO, |logged| logged.at);
 
-        match context.last_fault(context.subject, self.opinion.start, FaultEffect::ends_process) {
-            Some(crash) if watched_since <= crash.until => format!(
-                "{subject} had restarted at {}, and {observer} had not received a heartbeat since \
-                 then.",
-                format_time(crash.until)
-            ),
-            _ => format!(
-                "{observer} had received no heartbeat from {subject} since it started to watch it \
-                 at {}.",
-                format_time(watched_since)
-            ),
+        let failure =
+            context.longest_fault(self.last_heartbeat_sent..self.opinion.start, |fault| {
+                fault.node == Some(context.subject)
+                    && (fault.effect.ends_process() || matches!(fault.effect, FaultEffect::Hang))
+            });
+        if failure.is_some_and(|failure| watched_since <= failure.until) {
+            return Diagnosis {
+                summary: format!("{subject} had only just come back"),
+                details: format!(
+                    "{subject} was down{}, and {observer} had not received a heartbeat since then.",
+                    duration_text(failure)
+                ),
+            };
         }
+        let details = format!(
+            "{observer} had received no heartbeat from {subject} since it started to watch it at \
+             {}.",
+            format_time(watched_since)
+        );
+        because("no heartbeat had arrived yet", details)
     }
 
-    /// Says why no heartbeat arrived in time, although none was lost.
+    /// Says why no heartbeat arrived in time, although most were not lost.
     fn latency_details(&self) -> String {
         let Self { context, observer, subject, .. } = self;
         let is_gossip = context.scenario.topology_properties().has_tables();
@@ -492,7 +500,7 @@ impl Investigation<'_> {
             {
                 let sender = context.name(from);
                 return format!(
-                    "No message was lost, but a {} that {sender} sent at {} took {}.",
+                    "A {} that {sender} sent at {} took {}.",
                     kind_text(kind),
                     format_time(sent),
                     format_duration(at - sent)
@@ -504,14 +512,13 @@ impl Investigation<'_> {
         for (_, MessageInfo { from, kind, sent, .. }, _) in context.message_steps() {
             if from == context.subject && sent >= self.suspected_at {
                 return format!(
-                    "No message was lost or late: {subject} sent no {} before {}, and the timeout \
-                     had already expired then.",
+                    "{subject} sent its next {} at {}, and the timeout had already expired then.",
                     kind_text(kind),
                     format_time(sent),
                 );
             }
         }
-        format!("No message was lost, but information about {subject} came too late.")
+        format!("Information about {subject} came too late.")
     }
 
     /// Recognises three cases for which the engine has no cause of their own. They get no advice.
@@ -556,7 +563,7 @@ impl Investigation<'_> {
         });
         let (at, message, _) = announcements.last()?;
         let details = format!(
-            "No message was lost. At {}, {subject} learned from {} which monitor is active, and \
+            "At {}, {subject} learned from {} which monitor is active, and \
              stopped sending heartbeats to {observer}.",
             format_time(at),
             context.name(message.from),
@@ -575,16 +582,14 @@ impl Investigation<'_> {
         messages
     }
 
-    fn last_pause(&self, node: NodeId) -> Option<&Period> {
-        let is_pause = |effect: &FaultEffect| {
-            matches!(effect, FaultEffect::Pause(_)) || effect.stalls_application()
-        };
-        self.context.last_fault(node, self.opinion.start, is_pause)
+    fn longest_pause(&self, node: NodeId) -> Option<&Period> {
+        let silence = self.last_heartbeat_sent..self.opinion.start;
+        self.context.longest_fault(silence, |fault| self.context.pauses(fault, node))
     }
 }
 
 /// ` for 4.2 s, from 10 s to 14.2 s`, as far as it is known.
-fn duration_text(period: Option<&Period>) -> String {
+pub(super) fn duration_text(period: Option<&Period>) -> String {
     match period {
         None => String::new(),
         Some(period) if period.until == Time::NEVER => {

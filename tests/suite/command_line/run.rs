@@ -53,11 +53,12 @@ fn warnings_go_to_standard_error_and_quiet_hides_them() {
         "--set",
         "warmup=0s",
         "--set",
-        "faults=[]",
+        "faults=[{kind='surge',factor=2,at='1m'}]",
+        "--set",
+        "cluster.startup=1s",
     ];
     let output = run_first(&sets);
-    for warning in ["warning: a timeout of 1s is too short", "warning: this scenario has no faults"]
-    {
+    for warning in ["warning: a surge overloads no node", "warning: the time to start"] {
         assert!(output.stderr.contains(warning), "{}", output.stderr);
     }
     for quiet in ["--quiet", "-q"] {
@@ -179,35 +180,4 @@ fn a_scenario_is_a_file_a_built_in_name_or_standard_input() {
     ])
     .stdout;
     assert!(report.contains("\nmine,"), "the file name is the default name: {report}");
-}
-
-/// The third heartbeat races the deadline, so two losses are enough for a false positive.
-const EDGE: &str = "duration = '10m'\nreplications = 10\ncluster.nodes = 100
-    topology = { kind = 'centralized', interval = '1s' }
-    detector = { kind = 'misses', misses = 3 }
-    network = { loss = 0.02, latency = { kind = 'uniform', min = '1ms', max = '1.1ms' } }";
-
-/// The answer of a command, for which `-` is [`EDGE`].
-pub(super) fn answer(command: &str) -> String {
-    let arguments = Vec::from_iter(command.split_whitespace());
-    let output = hbsim_with_input(if arguments[1] == "-" { EDGE } else { "" }, &arguments);
-    assert_eq!(output.code, Some(0), "{command}: {}", output.stderr);
-    output.stdout
-}
-
-#[test]
-fn a_slightly_longer_timeout_is_suggested_only_where_it_helps() {
-    let pause_of_monitor = "--set loss=0 --set faults=[{kind='pause',nodes='m0',at='1m',for='9s'}]";
-    for (options, helps) in
-        [("", true), ("--set misses=2 --set margin=300ms", false), (pause_of_monitor, false)]
-    {
-        let text = answer(&format!("run - {options}"));
-        assert_eq!(text.contains("Raise detector.margin"), helps, "{text}");
-
-        let [before, after] = ["", "--set margin=500ms"].map(|longer| {
-            let table = CsvTable::parse(&answer(&format!("run - {options} {longer} --format csv")));
-            table.first().number("false_positives").expect("a count")
-        });
-        assert!(before > 0.0 && (after < before / 2.0) == helps, "{options}: {before}, {after}");
-    }
 }

@@ -111,3 +111,9 @@ fn colour_changes_no_character_and_is_only_for_terminals() {
     let csv = with_variables("run game --format csv -q", &[("CLICOLOR_FORCE", "1")]);
     assert!(!csv.contains('\u{1b}'), "{csv}");
 }
+
+#[test]
+fn rows_beyond_the_end_of_a_table_do_not_change_its_columns() {
+    let command = "sweep lossy-network --replications 1 --sweep nodes=100,101 --sweep seed=1..101";
+    assert!(hbsim_ok(&Vec::from_iter(command.split(' '))).stdout.contains("node-day"));
+}

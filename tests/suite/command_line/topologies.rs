@@ -214,3 +214,37 @@ fn a_detection_time_that_no_timeout_gives_is_marked() {
     let rows = table(&[&closed[..], &["--topologies", "gossip"]].concat());
     assert_eq!(rows.column("unmatched"), ["", "slower"]);
 }
+
+#[test]
+fn the_worst_node_to_lose_agrees_with_plain_runs_without_each_role() {
+    for (topology, roles) in [
+        ("kind = 'centralized'", &["n0", "m0"][..]),
+        ("kind = 'centralized', monitors = 2, quorum = 2", &["n0", "m0"]),
+        ("kind = 'pull', monitors = 3, quorum = 2", &["n0", "m0"]),
+        ("kind = 'centralized', monitors = 2, redundancy = 'standby'", &["n0", "m0"]),
+        ("kind = 'gossip'", &["n0"]),
+        ("kind = 'hierarchical'", &["n0", "c-a-0", "g0"]),
+        ("kind = 'hierarchical', globals = 3, quorum = 2", &["n0", "c-a-0", "g0"]),
+    ] {
+        let scenario = format!(
+            "duration = '3m'\nreplications = 50\ncluster.regions = {{ a = 10, b = 10 }}
+            topology = {{ {topology} }}\ndetector = {{ kind = 'timeout', timeout = '8s' }}
+            faults = [{{ kind = 'crash', nodes = 'random:4', at = '1m' }}]"
+        );
+        let table = |command: &[&str]| {
+            CsvTable::parse(
+                &hbsim_with_input(&scenario, &[command, &["--format", "csv"]].concat()).stdout,
+            )
+        };
+        let mut worst = 0.0_f64;
+        for node in roles {
+            let dead = format!("faults.1={{kind='crash',nodes='{node}',at='1s'}}");
+            let plain = table(&["run", "-", "--set", &dead]);
+            worst = worst.max(plain.sum("undetected") / plain.sum("crashes"));
+        }
+        let compared = table(&["compare", "-", "--topologies", "centralized,pull"]);
+        let share =
+            compared.first().number("undetected_share_without_worst_node").expect("it has a share");
+        assert!((share - worst).abs() < 0.1, "{topology}: {share}, not {worst}");
+    }
+}

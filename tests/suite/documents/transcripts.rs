@@ -34,6 +34,7 @@ macro_rules! pages {
 pages! {
     check,
     compare,
+    conclusions,
     conditions,
     errors,
     explain,

@@ -169,8 +169,11 @@ impl Measurements {
             if self.pauses.is_some() { "a frozen machine" } else { "pauses (add --gc)" }.to_owned(),
         );
 
-        let mut note =
-            format!("The logs cannot show {}, or problems of the monitor.", missing.join(", "));
+        let mut note = format!(
+            "Results hold if everything goes on as it did in the logs. These cannot show {}, or \
+             problems of the monitor.",
+            missing.join(", ")
+        );
         if base.has_faults() {
             note += &format!(
                 " So the rare faults of {} are added. --in quiet leaves them out.",

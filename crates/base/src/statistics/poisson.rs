@@ -30,11 +30,13 @@ pub struct Bursts {
     largest: f64,
     /// All incidents together cause at most so many events in an average run.
     most_per_run: f64,
+    /// Replays of a log turn one real incident into so many events in each run.
+    copies_per_run: f64,
 }
 
 impl Bursts {
     /// Events come singly, as far as is known.
-    pub const NONE: Bursts = Bursts { largest: 0.0, most_per_run: 0.0 };
+    pub const NONE: Bursts = Bursts { largest: 0.0, most_per_run: 0.0, copies_per_run: 0.0 };
 
     /// Adds a kind of incident that occurs `per_run` times on average, and can cause `size` events.
     pub fn add(&mut self, size: f64, per_run: f64) {
@@ -42,6 +44,16 @@ impl Bursts {
             self.largest = self.largest.max(size);
             self.most_per_run += size * per_run;
         }
+    }
+
+    /// Adds a log that is replayed `per_run` times, and whose incidents can cause `size` events.
+    pub fn add_log(&mut self, size: f64, per_run: f64) {
+        self.copies_per_run = self.copies_per_run.max(size * per_run);
+    }
+
+    /// The same with only the logs.
+    pub fn of_logs(self) -> Bursts {
+        Bursts { copies_per_run: self.copies_per_run, ..Bursts::NONE }
     }
 }
 
@@ -85,9 +97,10 @@ pub fn sum(amounts: &[f64], bursts: Bursts) -> Option<Estimate> {
     const SMALLEST_RELATIVE_VARIANCE: f64 = 1e-8;
     let runs = Runs::of(&Vec::from_iter(amounts.iter().map(|&amount| (amount, 1.0))))?;
     if runs.dispersion > SMALLEST_RELATIVE_VARIANCE * runs.total {
-        high = high.max(runs.interval(bursts, TAIL).high);
+        high = high.max(runs.interval_of_runs(bursts, TAIL).high);
     }
-    Some(Estimate { value, interval: Some(Interval { low: low.max(0.0), high }) })
+    let interval = runs.with_error_of_logs(Interval { low: low.max(0.0), high }, bursts, TAIL);
+    Some(Estimate { value, interval: Some(interval) })
 }
 
 /// The interval of the expected total number of events that leaves out `tail` on each side. Each
@@ -116,7 +129,7 @@ impl Runs {
     fn of_counts(events: &[(u64, f64)], bursts: Bursts) -> Option<Runs> {
         let amounts = events.iter().map(|&(amount, exposure)| (amount as f64, exposure));
         let runs = Runs::of(&Vec::from_iter(amounts))?;
-        let come_singly = bursts == Bursts::NONE && runs.total < EVENTS_TO_SEE_BURSTS;
+        let come_singly = bursts.largest == 0.0 && runs.total < EVENTS_TO_SEE_BURSTS;
         let dispersion = if come_singly { 1.0 } else { runs.dispersion.max(1.0) };
         Some(Runs { dispersion, ..runs })
     }
@@ -158,12 +171,31 @@ impl Runs {
 
     /// The interval of the total that is expected from as many runs.
     fn interval(&self, bursts: Bursts, tail: f64) -> Interval {
-        // Without events, the upper limit is one-sided: `-ln 0.05` for 95 % (the "rule of three":
-        // Hanley and Lippman-Hand, JAMA 249, 1983).
-        let tail_as_seen = if self.total == 0.0 { 2.0 * tail } else { tail };
+        self.with_error_of_logs(self.interval_of_runs(bursts, tail), bursts, tail)
+    }
+
+    /// A log is a sample, and replaying it adds no evidence. If 2000 events come from 1000 replays,
+    /// the log has shown only two. So the interval is at least 1000 times that of a count of two.
+    fn with_error_of_logs(&self, interval: Interval, bursts: Bursts, tail: f64) -> Interval {
+        let copies = bursts.copies_per_run * self.count;
+        if copies == 0.0 {
+            return interval;
+        }
+        let of_log = gamma_interval(self.total, copies, copies, self.tail_as_seen(tail));
+        Interval { low: interval.low.min(of_log.low), high: interval.high.max(of_log.high) }
+    }
+
+    /// Without events, the upper limit is one-sided: `-ln 0.05` for 95 % (the "rule of three":
+    /// Hanley and Lippman-Hand, JAMA 249, 1983).
+    fn tail_as_seen(&self, tail: f64) -> f64 {
+        if self.total == 0.0 { 2.0 * tail } else { tail }
+    }
+
+    fn interval_of_runs(&self, bursts: Bursts, tail: f64) -> Interval {
         // This interval only knows the bursts that the runs show, whose size is the dispersion.
-        let as_seen = gamma_interval(self.total, self.dispersion, self.dispersion, tail_as_seen);
-        if bursts == Bursts::NONE {
+        let as_seen =
+            gamma_interval(self.total, self.dispersion, self.dispersion, self.tail_as_seen(tail));
+        if bursts.largest == 0.0 {
             return as_seen;
         }
 
@@ -187,6 +219,8 @@ impl Runs {
 /// The limits of a total, as quantiles of a gamma distribution with its mean and variance. The
 /// upper limit assumes one further incident, with `next_burst` events.
 fn gamma_interval(total: f64, dispersion: f64, next_burst: f64, tail: f64) -> Interval {
+    /// A smaller total has a lower limit of less than a thousandth of itself.
+    const SMALLEST_SHARE_OF_BURST: f64 = 0.5;
     if total == 0.0 {
         return Interval { low: 0.0, high: -libm::log(tail) * next_burst };
     }
@@ -196,7 +230,11 @@ fn gamma_interval(total: f64, dispersion: f64, next_burst: f64, tail: f64) -> In
     };
     let variance = dispersion * total;
     Interval {
-        low: quantile(total, variance, tail),
+        low: if total < SMALLEST_SHARE_OF_BURST * dispersion {
+            0.0
+        } else {
+            quantile(total, variance, tail)
+        },
         high: quantile(total + next_burst, variance + next_burst * next_burst, 1.0 - tail),
     }
 }

@@ -175,7 +175,7 @@ fn a_crash_without_a_verdict_is_unnoticed_if_the_node_restarts_and_pending_if_th
             run.restart(N0, restart);
         }
         let crash = run.finish(40).crashes[0];
-        assert_eq!(crash.outcome(), expected);
+        assert_eq!(crash.outcome(Span::ZERO), expected);
     }
 }
 
@@ -196,31 +196,19 @@ fn a_crash_of_a_node_that_is_already_marked_down_is_already_dead() {
 }
 
 #[test]
-fn the_first_cause_in_the_list_counts() {
-    let none = MissingCounts::default();
-    let lost = MissingCounts { lost: 2, ..none };
-    let queued = MissingCounts { queued: 1, ..lost };
-    let observer_paused = MissingCounts { receiver_paused: 1, observer_paused: true, ..queued };
-    let not_sent = MissingCounts { not_sent: 3, ..observer_paused };
-    let blocked = MissingCounts { blocked: 1, ..not_sent };
-    for (second, missing, reported_by_other, cause) in [
-        (None, blocked, true, Cause::ReportedByOther),
-        (Some(2), none, true, Cause::ReportedByOther),
-        (Some(2), blocked, false, Cause::Partition),
-        (None, blocked, false, Cause::Partition),
-        (Some(2), not_sent, false, Cause::Pause),
-        (None, MissingCounts { not_sent: 1, ..none }, false, Cause::Pause),
-        (Some(2), observer_paused, false, Cause::ObserverPause),
-        (None, MissingCounts { observer_paused: true, ..none }, false, Cause::ObserverPause),
-        (Some(2), queued, false, Cause::Overload),
-        (None, queued, false, Cause::Overload),
-        (Some(2), lost, false, Cause::Loss),
-        (None, lost, false, Cause::Loss),
-        (None, none, false, Cause::StartUp),
-        (Some(3), none, false, Cause::Latency),
+fn the_cause_of_a_wrong_opinion_follows_from_its_evidence() {
+    let missing = MissingCounts { lost: 2, ..MissingCounts::default() };
+    for (second, main_cause, reported_by_other, cause) in [
+        (None, Some(Cause::Partition), true, Cause::ReportedByOther),
+        (Some(2), None, true, Cause::ReportedByOther),
+        (Some(2), Some(Cause::Partition), false, Cause::Partition),
+        (None, Some(Cause::Loss), false, Cause::Loss),
+        (None, None, false, Cause::StartUp),
+        (Some(3), None, false, Cause::Latency),
     ] {
         let mut run = Run::monitored(0);
-        let evidence = SilenceEvidence { missing, reported_by_other, ..evidence(second) };
+        let evidence =
+            SilenceEvidence { missing, cause: main_cause, reported_by_other, ..evidence(second) };
         run.consider_dead(pair(0, 0), 5, &evidence);
         let outcome = run.finish(9);
         assert_eq!(outcome.wrong_opinions[0].cause, cause, "{second:?} {missing:?}");

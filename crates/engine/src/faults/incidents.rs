@@ -1,6 +1,6 @@
 //! How often a random fault occurs and how long it lasts, calculated from its settings alone.
 //!
-//! An *incident* is one occurrence of a fault whose number or length differs from run to run. For
+//! An *incident* is one occurrence of a fault. Their number or length can differ from run to run. For
 //! example, a monitor pauses about once an hour, usually for a second, but rarely for a minute.
 //! One long pause gets every node declared dead, yet ten runs may contain none.
 //!
@@ -17,10 +17,11 @@ use super::{Degrade, FaultConfig, Replay, Target, all_nodes};
 use crate::latencies::LatencyDistribution;
 use crate::protocol::{Cluster, Latency, NodeRole};
 
-/// Nobody hears from a node that has crashed, is paused or is cut off.
+/// Unless a fault says how much it loses and delays, it is taken to silence its nodes.
 const TOTAL_LOSS: f64 = 1.0;
 
-/// Random occurrences of a fault that are alike, such as the pauses of all monitors.
+/// Occurrences of a fault that are alike, such as the pauses of all monitors.
+#[derive(Clone)]
 pub struct Incidents {
     /// The nodes of a typical incident; only their number and their roles are meaningful. If the
     /// fault hits each node on its own, the first node of a role stands for whichever one is hit.
@@ -29,40 +30,80 @@ pub struct Incidents {
     pub per_s: f64,
     /// The share of the messages of these nodes that are lost meanwhile.
     pub loss: f64,
+    /// The other messages take this many times as long.
+    pub latency_factor: f64,
+    /// And then they take this much longer.
+    pub added_latency: Span,
+    /// For how many seconds the silence can go on after the fault.
+    pub aftermath_s: f64,
+    /// Whether their number or their length differs from run to run.
+    pub is_random: bool,
     length: LatencyDistribution,
 }
 
 impl Incidents {
     /// The incidents of a fault in runs of this duration.
-    ///
-    /// There are none if the fault occurs equally often and equally long in every run. Faults such
-    /// as `slow` and `surge` have none either, because their length does not tell what they do.
     pub fn of(fault: &FaultConfig, cluster: Cluster, run_duration: Span) -> Vec<Incidents> {
-        let loss = match fault {
-            FaultConfig::Replay(log) => return incidents_in_log(log, cluster),
-            FaultConfig::Degrade(degrade) => degrade.loss,
-            FaultConfig::Crash(_) | FaultConfig::Pause(_) | FaultConfig::Partition(_) => TOTAL_LOSS,
-            _ => return Vec::new(),
+        let timing = match (fault, fault.timing()) {
+            (FaultConfig::Replay(log), _) => return incidents_in_log(log, cluster),
+            // These do not keep a node from sending and reading.
+            (FaultConfig::Surge(_) | FaultConfig::ClockDrift(_) | FaultConfig::Join(_), _)
+            | (_, None) => return Vec::new(),
+            (_, Some(timing)) => timing,
         };
 
-        let Some(timing) = fault.timing() else {
-            return Vec::new();
-        };
-        // A fault without an end counts as lasting for the whole run.
+        // A fault without an end counts as lasting for the whole run, and one that does not repeat
+        // occurs once in each run.
         let length = timing.duration().unwrap_or(LatencyDistribution::constant(run_duration));
-        let has_fixed_length = length.quantile(0.0) == length.quantile(1.0);
-        if !timing.is_random() && has_fixed_length {
-            return Vec::new();
+        let mut incidents = Incidents {
+            is_random: timing.is_random() || length.quantile(0.0) < length.quantile(1.0),
+            ..Incidents::of_silence(length, timing.period().unwrap_or(run_duration))
+        };
+        if let FaultConfig::Degrade(Degrade { loss, latency_factor, added_latency, .. }) = *fault {
+            incidents = Incidents { loss, latency_factor, added_latency, ..incidents };
+        }
+        if let FaultConfig::Slow(slow) = fault {
+            // The node finishes its last slow message, which may be one of the slowest.
+            const NEARLY_ALL: f64 = 0.99;
+            incidents.aftermath_s = slow.added_delay.distribution().quantile(NEARLY_ALL);
         }
 
-        // A fault that does not repeat occurs once in each run.
-        let period = timing.period().unwrap_or(run_duration);
-        if let Some(target) = fault.nodes_hit_separately() {
-            return incidents_by_role(target, cluster, period, loss, &length);
+        match fault.nodes_hit_separately() {
+            Some(target) => incidents.by_role(target, cluster),
+            None => vec![Incidents { nodes: nodes_hit_together(fault, cluster), ..incidents }],
         }
+    }
 
-        let nodes = nodes_hit_together(fault, cluster);
-        vec![Incidents { nodes, per_s: 1.0 / period.seconds(), loss, length }]
+    /// A silence in each period, still without its nodes.
+    pub(super) fn of_silence(length: LatencyDistribution, period: Span) -> Incidents {
+        Incidents {
+            nodes: Vec::new(),
+            per_s: 1.0 / period.seconds(),
+            loss: TOTAL_LOSS,
+            latency_factor: 1.0,
+            added_latency: Span::ZERO,
+            aftermath_s: 0.0,
+            is_random: true,
+            length,
+        }
+    }
+
+    /// Gives each node of the target these incidents. There is one entry for each of their roles.
+    pub(super) fn by_role(&self, target: &Target, cluster: Cluster) -> Vec<Incidents> {
+        let mut incidents = Vec::new();
+        for role in NodeRole::ALL {
+            let count =
+                cluster.count_in(&target.candidates(cluster), role).min(target.size(&cluster));
+            if count > 0 {
+                let stand_in = cluster.range(role).start;
+                incidents.push(Incidents {
+                    nodes: std::iter::once(stand_in..stand_in + 1).collect(),
+                    per_s: f64::from(count) * self.per_s,
+                    ..self.clone()
+                });
+            }
+        }
+        incidents
     }
 
     /// The share of the incidents that last longer than so many seconds.
@@ -93,44 +134,20 @@ fn nodes_hit_together(fault: &FaultConfig, cluster: Cluster) -> Vec<Range<u32>> 
 
 /// Each event of a replayed log is an incident of a fixed length, which recurs with the log.
 fn incidents_in_log(log: &Replay, cluster: Cluster) -> Vec<Incidents> {
-    // With a fixed offset, all runs replay the same events.
-    if log.offset.is_some() {
-        return Vec::new();
-    }
-
     let mut incidents = Vec::new();
     for event in &log.events {
         let loss = match event.kind {
             ReplayKind::Outage | ReplayKind::Pause => TOTAL_LOSS,
             ReplayKind::Loss | ReplayKind::Latency => event.loss.unwrap_or_default(),
         };
-        let length = LatencyDistribution::constant(event.r#for);
-        incidents.extend(incidents_by_role(&log.nodes, cluster, log.period, loss, &length));
-    }
-    incidents
-}
-
-/// The incidents of a fault that hits each of its nodes on its own, once in each period. There is
-/// one entry for each role that has such nodes.
-fn incidents_by_role(
-    target: &Target,
-    cluster: Cluster,
-    period: Span,
-    loss: f64,
-    length: &LatencyDistribution,
-) -> Vec<Incidents> {
-    let mut incidents = Vec::new();
-    for role in NodeRole::ALL {
-        let count = cluster.count_in(&target.candidates(cluster), role).min(target.size(&cluster));
-        if count > 0 {
-            let stand_in = cluster.range(role).start;
-            incidents.push(Incidents {
-                nodes: std::iter::once(stand_in..stand_in + 1).collect(),
-                per_s: f64::from(count) / period.seconds(),
-                loss,
-                length: length.clone(),
-            });
-        }
+        let of_one_node = Incidents {
+            loss,
+            added_latency: event.latency.unwrap_or_default(),
+            // With a fixed offset, all runs replay the same events.
+            is_random: log.offset.is_none(),
+            ..Incidents::of_silence(LatencyDistribution::constant(event.r#for), log.period)
+        };
+        incidents.extend(of_one_node.by_role(&log.nodes, cluster));
     }
     incidents
 }

@@ -141,32 +141,6 @@ impl Partition {
         links
     }
 
-    /// Whether no side has more than half of the members. Members in no group count for the largest
-    /// group. Always false for a partition that is one-way, staggered or on a single channel.
-    pub fn leaves_no_majority(&self, members: u32) -> bool {
-        let separates_completely = self.direction == BlockedDirection::Both
-            && !self.timing.is_staggered()
-            && self.channel.is_none();
-        if !separates_completely {
-            return false;
-        }
-
-        let mut largest = 0;
-        let mut others = members;
-        for side in self.sides() {
-            let ranges = side.fixed_set().iter();
-            // The members have the lowest numbers, so this does not count monitors.
-            let size = ranges.map(|range| range.end.min(members).saturating_sub(range.start)).sum();
-            largest = u32::max(largest, size);
-            others -= size;
-        }
-
-        // With `isolate`, the other nodes are a side of their own. With `groups`, they reach all.
-        let most_connected =
-            if self.isolate.is_some() { largest.max(others) } else { largest + others };
-        2 * most_connected <= members
-    }
-
     /// The monitors and other non-members that the user has probably forgotten: they are in no
     /// group, and therefore reach all groups. There are none with `isolate`, or if the groups are
     /// whole regions, because then the other observers are left out on purpose.

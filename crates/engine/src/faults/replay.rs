@@ -10,7 +10,8 @@ use hbsim_base::config::{TableReader, default, optional, required};
 use hbsim_base::logs::ReplayKind;
 use hbsim_base::units::{Span, Time};
 
-use super::{EVENTS_PER_OCCURRENCE, FaultReadContext, Target};
+use super::{EVENTS_PER_OCCURRENCE, FaultReadContext, Incidents, Target};
+use crate::latencies::LatencyDistribution;
 use crate::protocol::{
     Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
     NodeId, PauseScope,
@@ -106,6 +107,12 @@ impl Replay {
     pub fn rate_of_each_event(&self, cluster: &Cluster) -> Option<f64> {
         let nodes = f64::from(self.nodes.size(cluster));
         (!self.events.is_empty()).then(|| nodes / self.period.seconds())
+    }
+
+    /// The replays of the whole log, as if each were one incident.
+    pub fn passes(&self, cluster: Cluster) -> Vec<Incidents> {
+        Incidents::of_silence(LatencyDistribution::constant(self.period), self.period)
+            .by_role(&self.nodes, cluster)
     }
 
     fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {

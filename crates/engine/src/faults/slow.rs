@@ -17,7 +17,7 @@ hbsim_base::table! {
         #[serde(flatten)]
         pub(super) schedule: FaultSchedule,
         /// The additional time per message.
-        added_delay: FaultDuration = required("20ms").above(0),
+        pub(super) added_delay: FaultDuration = required("20ms").above(0),
     }
 }
 

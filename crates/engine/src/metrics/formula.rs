@@ -37,7 +37,7 @@ pub enum MetricFormula {
     Mean(fn(&RunRecord) -> Option<f64>),
     /// A sum over runs. If it is zero, it has no interval.
     Sum(fn(&RunRecord) -> f64),
-    /// The highest value of all runs. Its upper limit is infinite.
+    /// The highest value of all runs. Further runs could only raise it, so it has no interval.
     Maximum(fn(&RunRecord) -> f64),
     /// A statistic of detection times, one per crash. The time of an undetected crash is infinite.
     DetectionTime(DetectedBy, Statistic),
@@ -57,7 +57,12 @@ pub enum Statistic {
 impl MetricFormula {
     /// Whether the value is an estimate, which has an interval.
     pub fn is_estimate(self) -> bool {
-        !matches!(self, Total(_) | Undetected)
+        !matches!(self, Total(_) | Undetected) && !self.is_maximum()
+    }
+
+    /// Whether the value is the highest of all runs.
+    pub fn is_maximum(self) -> bool {
+        matches!(self, Maximum(_) | DetectionTime(_, Statistic::Quantile(1.0)))
     }
 
     /// Whether the value is a sum over all runs.
@@ -101,11 +106,7 @@ impl MetricFormula {
                 statistics::mean(&Vec::from_iter(runs.iter().filter_map(value))).map(not_negative)
             }
             Sum(value) => statistics::sum(&per_run(runs, value), bursts),
-            Maximum(value) => {
-                let highest = runs.iter().map(value).reduce(f64::max)?;
-                let interval = Some(Interval { low: highest, high: f64::INFINITY });
-                Some(without_interval_at_zero(Estimate { value: highest, interval }))
-            }
+            Maximum(value) => without_interval(runs.iter().map(value).reduce(f64::max)?),
             Undetected => {
                 let times = &detection_times[DetectedBy::Authority as usize];
                 without_interval(times.count_infinite() as f64)
@@ -122,7 +123,8 @@ impl MetricFormula {
                 ratio(&sums)
             }
             DetectionTime(observers, Statistic::Quantile(level)) => {
-                detection_times[observers as usize].quantile(level)
+                let quantile = detection_times[observers as usize].quantile(level)?;
+                if self.is_maximum() { without_interval(quantile.value) } else { Some(quantile) }
             }
         }
     }
@@ -215,7 +217,7 @@ impl DetectedBy {
             for crash in run.crashes_to_detect() {
                 if let Some(duration) = self.time_to_detect(crash) {
                     seconds.push(duration.seconds());
-                } else if has_infinite_detection_time(crash, run.outcome.end, slowest_detection) {
+                } else if is_missed(crash, run, slowest_detection) {
                     seconds.push(f64::INFINITY);
                 }
             }
@@ -224,27 +226,42 @@ impl DetectedBy {
         samples
     }
 
-    /// The crashes whose detection time is infinite: how each ended, and how long it lasted.
-    pub fn failures(self, runs: &[RunRecord]) -> Vec<(CrashOutcome, Span)> {
+    /// The crashes that these observers have missed, each with its run.
+    pub fn missed(self, runs: &[RunRecord]) -> Vec<(&RunRecord, &CrashRecord)> {
         let slowest_detection = self.slowest_detection(runs);
-        let mut failures = Vec::new();
+        let mut missed = Vec::new();
         for run in runs {
             for crash in run.crashes_to_detect() {
-                if self.time_to_detect(crash).is_none()
-                    && has_infinite_detection_time(crash, run.outcome.end, slowest_detection)
+                if self.time_to_detect(crash).is_none() && is_missed(crash, run, slowest_detection)
                 {
-                    failures.push((crash.outcome(), crash.length(run.outcome.end)));
+                    missed.push((run, crash));
                 }
             }
         }
-        failures
+        missed
     }
 
-    fn slowest_detection(self, runs: &[RunRecord]) -> Option<Span> {
+    /// The lengths of the crashes that were over before these observers could detect them.
+    pub fn too_short(self, runs: &[RunRecord]) -> Vec<Span> {
+        let slowest_detection = self.slowest_detection(runs);
+        let mut lengths = Vec::new();
+        for run in runs {
+            for crash in run.crashes_to_detect() {
+                if self.time_to_detect(crash).is_none() && !is_missed(crash, run, slowest_detection)
+                {
+                    lengths.extend(crash.restarted.map(|back| back - crash.at));
+                }
+            }
+        }
+        lengths
+    }
+
+    fn slowest_detection(self, runs: &[RunRecord]) -> Span {
         runs.iter()
             .flat_map(RunRecord::crashes_to_detect)
             .filter_map(|crash| self.time_to_detect(crash))
             .max()
+            .unwrap_or_default()
     }
 
     /// The time from the crash until its detection, if it was detected.
@@ -253,24 +270,22 @@ impl DetectedBy {
     }
 }
 
-/// Whether a crash that was not detected has an infinite detection time, instead of being left out.
-///
-/// Suppose that the `slowest_detection` of all runs took 5 s. Then an undetected crash a minute
-/// before the `end` of its run is infinite. One 2 s before the end is left out, because its
-/// observers had too little time.
-fn has_infinite_detection_time(
-    crash: &CrashRecord,
-    end: Time,
-    slowest_detection: Option<Span>,
-) -> bool {
-    match crash.outcome() {
-        // A node that was back before the cluster noticed is no failure of the detector.
-        CrashOutcome::Unnoticed => false,
-        // The crash has lacked a living observer, so more time would not have helped.
-        CrashOutcome::Unobserved => true,
-        _ => {
-            let had_enough_time = slowest_detection.is_none_or(|slowest| end > crash.at + slowest);
-            crash.restarted.is_some() || had_enough_time
-        }
-    }
+/// Whether a crash that was not detected has lasted long enough to be detected. Then its detection
+/// time is infinite. Otherwise it has none.
+fn is_missed(crash: &CrashRecord, run: &RunRecord, slowest_detection: Span) -> bool {
+    /// The settings only give a rough time, so observers that are at work get this many times as long.
+    const MARGIN: u64 = 2;
+    /// A detection that is slower still excuses no other crash.
+    const LARGEST_MARGIN: u64 = 10;
+
+    let by_settings = run.possible.time_to_detect;
+    let long_enough = if run.outcome_of(crash) == CrashOutcome::Unobserved {
+        by_settings
+    } else if crash.restarted.is_some() {
+        by_settings.times(MARGIN)
+    } else {
+        // The end of the run may have cut off a detection as slow as any other.
+        slowest_detection.clamp(by_settings, by_settings.times(LARGEST_MARGIN))
+    };
+    crash.length(run.outcome.end) > long_enough
 }

@@ -16,6 +16,7 @@ use super::MetricFormula::{
 };
 use super::Statistic::Quantile;
 use super::run_record::{NANOS_PER_S, SECONDS_PER_DAY};
+use super::steady_rates::are_rates_steady;
 use super::{MetricFormula, PossibleBursts, RunRecord, Statistic};
 use crate::clients::FailureCause::{Crash, Deployment, FalsePositive, Overload, Pause};
 use crate::outcome::run_outcome::{Cause, CrashOutcome};
@@ -152,7 +153,8 @@ metrics! {
     FalseDowntime "false_downtime_s" =>
         Definition::from(Sum(|run| run.outcome.false_downtime_nanos as f64 / NANOS_PER_S))
             .allowing_for(|bursts| bursts.false_downtime_s),
-    Flaps "flaps" => RareCount(|run| run.outcome.flaps),
+    Flaps "flaps" => Definition::from(RareCount(|run| run.outcome.flaps))
+        .allowing_for(|bursts| bursts.wrong_opinions.of_logs()),
     Unmonitored "unmonitored_s" => Sum(RunRecord::unmonitored_s)
         .only_if(|run| run.outcome.unmonitored_nanos.is_some()),
     SilentRegions "silent_regions" => RareCount(|run| run.silent_regions().count)
@@ -169,12 +171,14 @@ metrics! {
         .only_if(|run| run.outcome.split_brain_nanos.is_some()),
     Elections "elections" => with_leader(RareCount(|run| run.leadership().elections)),
     UnnecessaryElections "unnecessary_elections" =>
-        with_leader(RareCount(|run| run.leadership().unnecessary_elections)),
+        with_leader(RareCount(|run| run.leadership().unnecessary_elections))
+            .allowing_for(|bursts| bursts.false_positives.of_logs()),
 
     // Restarts, leaves and joins.
     Restarts "restarts" => with_restarts(RareCount(|run| run.restarts().count)),
     UnnecessaryRestarts "unnecessary_restarts" =>
-        with_restarts(RareCount(|run| run.restarts().unnecessary)),
+        with_restarts(RareCount(|run| run.restarts().unnecessary))
+            .allowing_for(|bursts| bursts.false_positives),
     RepeatedRestarts "repeated_restarts" => with_restarts(RareCount(|run| run.restarts().repeated)),
     RestartDowntime "restart_downtime_s" =>
         with_restarts(Sum(|run| run.restarts().downtime_nanos as f64 / NANOS_PER_S)),
@@ -310,15 +314,17 @@ impl Metric {
 
     /// Whether it has a meaning in these runs.
     pub(super) fn applies_to(self, records: &[RunRecord]) -> bool {
-        records.iter().any(self.definition().applies)
+        let Definition { applies, needs_steady_rates, .. } = self.definition();
+        records.iter().any(applies) && (!needs_steady_rates || are_rates_steady(records))
     }
 
     /// How much of it one random fault can cause at once, in the scenario of this run.
-    pub(super) fn bursts_in(self, run: &RunRecord) -> Bursts {
+    pub fn bursts_in(self, run: &RunRecord) -> Bursts {
         (self.definition().bursts)(&run.possible.bursts)
     }
 
-    pub(super) fn counts_false_positives(self) -> bool {
+    /// Whether it is a count or a rate of false positives.
+    pub fn counts_false_positives(self) -> bool {
         self.definition().counts_false_positives
     }
 
@@ -349,6 +355,7 @@ struct Definition {
     applies: fn(&RunRecord) -> bool,
     bursts: fn(&PossibleBursts) -> Bursts,
     counts_false_positives: bool,
+    needs_steady_rates: bool,
 }
 
 impl MetricFormula {
@@ -373,6 +380,7 @@ impl From<MetricFormula> for Definition {
             applies: |_| true,
             bursts: |_| Bursts::NONE,
             counts_false_positives: false,
+            needs_steady_rates: false,
         }
     }
 }
@@ -394,7 +402,7 @@ fn with_regions(formula: MetricFormula) -> Definition {
 
 /// A metric for events that recur, so that a longer run has more of them.
 fn if_recurring(formula: MetricFormula) -> Definition {
-    formula.only_if(|run| !run.possible.one_off_fault)
+    Definition { needs_steady_rates: true, ..formula.into() }
 }
 
 /// A metric for topologies with a leader.
@@ -442,7 +450,9 @@ fn false_positives<const CAUSE: usize>() -> Definition {
 /// The number of wrong opinions with this cause.
 fn wrong_opinions<const CAUSE: usize>() -> Definition {
     let formula = RareCount(|run| run.outcome.wrong_opinions_by_cause[CAUSE]);
-    formula.only_if(|run| !run.possible.opinions_without_causes && run.has_cause(Cause::ALL[CAUSE]))
+    formula
+        .only_if(|run| !run.possible.opinions_without_causes && run.has_cause(Cause::ALL[CAUSE]))
+        .allowing_for(|bursts| bursts.wrong_opinions)
 }
 
 /// A longer list would not be read.

@@ -8,6 +8,7 @@ use std::io;
 use hbsim_base::statistics::Bursts;
 use hbsim_base::units::Span;
 
+use super::PossibleDelays;
 use crate::clients::{ClientOutcome, Collapse, FailureCause};
 use crate::network::receive_queue::WaitTimes;
 use crate::outcome::digest::Digest;
@@ -57,9 +58,16 @@ pub struct PossibleEvents {
     pub pauses: bool,
     /// Messages can go from one region to another.
     pub several_regions: bool,
-    /// A fault disturbs living nodes once per run. Rates per day would only reflect the duration of
-    /// the run.
-    pub one_off_fault: bool,
+    /// The time that the settings allow for a detection.
+    pub time_to_detect: Span,
+    /// The measured time has more or less than its share of what disturbs live nodes.
+    pub unsteady_disturbances: bool,
+    /// The same holds for crashes and other failures.
+    pub unsteady_failures: bool,
+    /// For a notable part of the time, some monitors are down or the detector has not settled.
+    pub unsteady_observers: bool,
+    /// The members are each other's observers.
+    pub members_observe: bool,
     /// The faults that clients experience in the runs are typical of a month.
     pub stands_for_long_term: bool,
     /// Random faults can cause many false positives at once.
@@ -75,6 +83,8 @@ pub struct PossibleBursts {
     pub wrong_opinions: Bursts,
     /// The time in which these nodes are marked down, in node-seconds.
     pub false_downtime_s: Bursts,
+    /// The detections that it can delay.
+    pub delays: PossibleDelays,
 }
 
 /// Receives each run before [`RunRecord::drop_details`], for example to write it to a file.
@@ -120,6 +130,11 @@ impl RunRecord {
         self.count_crashes(CrashOutcome::Pending)
     }
 
+    /// How one of its crashes ended.
+    pub fn outcome_of(&self, crash: &CrashRecord) -> CrashOutcome {
+        crash.outcome(self.possible.time_to_detect)
+    }
+
     pub(crate) fn count_crashes(&self, outcome: CrashOutcome) -> u64 {
         self.crashes_with(outcome).count() as u64
     }
@@ -131,13 +146,15 @@ impl RunRecord {
     }
 
     fn crashes_with(&self, outcome: CrashOutcome) -> impl Iterator<Item = &CrashRecord> {
-        self.outcome.crashes.iter().filter(move |crash| crash.outcome() == outcome)
+        self.outcome.crashes.iter().filter(move |crash| self.outcome_of(crash) == outcome)
     }
 
-    /// The false positives without those that only the start of the run has caused. A longer run
+    /// The false positives without those from the start of the run or from its warm-up. A longer run
     /// has no more of those, so they do not belong in a rate.
     pub(crate) fn recurring_false_positives(&self) -> u64 {
-        self.outcome.false_positives - self.outcome.false_positives_at_start
+        self.outcome.false_positives
+            - self.outcome.false_positives_at_start
+            - self.outcome.false_positives_from_warm_up
     }
 
     /// The wrong opinions without those that only the start of the run has caused.

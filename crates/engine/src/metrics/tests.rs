@@ -1,6 +1,5 @@
 //! Metrics of records with known results.
 
-use hbsim_base::statistics::Interval;
 use hbsim_base::units::{Span, Time};
 
 use super::*;
@@ -77,9 +76,10 @@ fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
         partitions: true,
         pauses: true,
         several_regions: true,
-        one_off_fault: false,
+        unsteady_disturbances: false,
         stands_for_long_term: false,
         bursts: PossibleBursts::default(),
+        ..PossibleEvents::default()
     };
     run.outcome.unmonitored_nanos = Some(0);
     run.outcome.split_brain_nanos = Some(0);
@@ -141,9 +141,10 @@ fn counts_by_cause_add_up_to_the_total() {
         partitions: true,
         pauses: true,
         several_regions: true,
-        one_off_fault: false,
+        unsteady_disturbances: false,
         stands_for_long_term: false,
         bursts: PossibleBursts::default(),
+        ..PossibleEvents::default()
     };
     run.traffic.wait_times = Some(WaitTimes::default());
     run.outcome.wrong_opinions_by_cause = [1, 2, 4, 8, 16, 32, 64, 128];
@@ -218,9 +219,11 @@ fn the_mean_for_all_observers_is_that_of_the_last_detections() {
         }
     };
     let mut run = quiet_run();
+    run.outcome.end = at(19);
+    run.possible.time_to_detect = Span::from_secs(5);
     run.outcome.crashes = vec![
         crash(Some(14), Some(16)),
-        crash(Some(20), None),
+        crash(Some(19), None),
         crash(None, None),
         crash(Some(15), Some(19)),
     ];
@@ -247,7 +250,7 @@ fn queue_waits_are_averaged_over_messages_and_the_maximum_is_over_all_runs() {
     let known = |name| estimate_of(&runs, name).expect("there are queues");
     assert_eq!((known("queue_wait_s_mean").value, known("queued_share").value), (0.2, 0.2));
     let longest = known("queue_wait_s_max");
-    assert_eq!(longest.interval, Some(Interval { low: 3.0, high: f64::INFINITY }));
+    assert_eq!(longest.interval, None);
     assert_eq!((longest.value, known("messages_dropped").value), (3.0, 4.0));
 }
 

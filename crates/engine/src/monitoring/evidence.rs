@@ -45,15 +45,17 @@ pub(crate) fn message_missing(
     }
 
     // The receiver may have waited for the message as a heartbeat. The sender only misses it if it
-    // was a request, whose reply would have been the heartbeat.
-    let polls_subjects = log.polls_subjects;
+    // was a request, whose reply would have been the heartbeat, or a confirmation.
+    let needs_both_directions = log.needs_both_directions;
+    let needs_confirmation = log.needs_confirmation;
     let mut record_for = |pair| {
         let Some(slot) = detector.slot(pair) else { return };
-        let relevant_from = silent_from(detector, slot);
+        let relevant_from =
+            if needs_confirmation { Time::ZERO } else { silent_from(detector, slot) };
         detector.observers.missing_messages.record(message, reason, slot, relevant_from);
     };
     record_for(IndexPair { observer: to, subject: from });
-    if polls_subjects {
+    if needs_both_directions {
         record_for(IndexPair { observer: from, subject: to });
     }
 }
@@ -86,9 +88,10 @@ pub(super) fn of_silence(
     detector: &FailureDetector<impl Detector>,
     pair: IndexPair,
     slot: usize,
+    now: Time,
 ) -> SilenceEvidence {
     let last_heard = detector.subjects[slot].last_heard();
-    detector.observers.evidence_from(pair, Some(slot), last_heard, silent_from(detector, slot))
+    detector.observers.evidence_from(pair, Some(slot), last_heard, silent_from(detector, slot)..now)
 }
 
 /// Messages sent from this time on could have ended the silence of a subject.

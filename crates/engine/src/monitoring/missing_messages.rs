@@ -11,12 +11,12 @@ use hbsim_base::units::Time;
 
 use crate::network::MissingReason;
 use crate::node_order::{IndexPair, NodeIndex};
-use crate::outcome::run_outcome::MissingCounts;
+use crate::outcome::{Cause, DueHeartbeats, MissingCounts};
 use crate::protocol::properties::Heartbeats;
+use crate::run_facts::RunFacts;
 
 /// How many messages are remembered per reason and pair (or node), and how many delayed actions per
-/// node. The oldest are forgotten first. That limits the counts, but the cause only depends on
-/// which counts are above zero.
+/// node. The oldest are forgotten first.
 const MAX_REMEMBERED: usize = 32;
 
 /// The last messages that went missing, and the last actions that paused nodes could not take.
@@ -29,7 +29,11 @@ pub(super) struct MissingMessageLog {
     /// Whether other nodes relay heartbeats.
     pub heartbeats_are_relayed: bool,
     /// Whether heartbeats are replies to the requests of observers.
-    pub polls_subjects: bool,
+    polls_subjects: bool,
+    /// Whether the messages from an observer to its subject matter, too.
+    pub needs_both_directions: bool,
+    /// Whether a subject can give up although its observer still hears it.
+    pub needs_confirmation: bool,
     /// For each [`MissingReason`], a log for each node or for the slot of each pair. Empty until a
     /// message goes missing for that reason.
     logs: [Vec<Log>; 4],
@@ -60,6 +64,8 @@ impl MissingMessageLog {
         MissingMessageLog {
             heartbeats_are_relayed: heartbeats.are_relayed,
             polls_subjects: heartbeats.are_replies,
+            needs_both_directions: heartbeats.are_replies || heartbeats.need_confirmation,
+            needs_confirmation: heartbeats.need_confirmation,
             logs_per_reason: if heartbeats.are_relayed { nodes } else { pairs },
             nodes,
             ..Default::default()
@@ -108,98 +114,124 @@ impl MissingMessageLog {
         self.last_queued_actions[node] = Some(due);
     }
 
-    /// Counts the missing messages that could have ended the silence, sent at `start` or later.
-    /// `slot` is only needed if logs are kept by pair.
-    pub(super) fn since(&self, pair: IndexPair, slot: Option<usize>, start: Time) -> MissingCounts {
-        let count = |reason| self.count(reason, pair, slot, start, any_message);
-        let unread_by = |node| {
-            self.count(MissingReason::ReceiverPaused, pair, slot, start, |message| {
-                message.to == node
-            })
-        };
+    /// Counts the missing messages that could have ended a silence since `start`, and tells `due`
+    /// of them. `slot` is only needed if logs are kept by pair.
+    pub(super) fn since(
+        &self,
+        pair: IndexPair,
+        slot: Option<usize>,
+        start: Time,
+        facts: &RunFacts,
+        due: &mut DueHeartbeats<'_>,
+    ) -> MissingCounts {
+        let ids = pair.ids(&facts.node_order);
+        let mut counts = MissingCounts::default();
 
-        // A paused subject neither sends its heartbeats nor answers requests.
-        let delayed =
-            self.delayed_actions_of(pair.subject).filter(|due| *due >= start).count() as u32;
-        let unanswered = if self.polls_subjects { unread_by(pair.subject) } else { 0 };
-        let receiver_paused = unread_by(pair.observer);
+        // Where other nodes relay heartbeats, the log has the blocked messages of both nodes to and
+        // from anybody. They only count if a partition has separated this pair.
+        let separations =
+            || facts.partitions.borrow().separations(ids.observer, ids.subject, start);
+        let counts_blocked = !self.heartbeats_are_relayed || !separations().is_empty();
+        for (reason, cause, count) in [
+            (MissingReason::Lost, Cause::Loss, &mut counts.lost),
+            (MissingReason::Queued, Cause::Overload, &mut counts.queued),
+            (MissingReason::Blocked, Cause::Partition, &mut counts.blocked),
+        ] {
+            if reason == MissingReason::Blocked && !counts_blocked {
+                continue;
+            }
+            let mut earliest = Time::NEVER;
+            self.for_each(reason, pair, slot, start, |message| {
+                *count += 1;
+                earliest = earliest.min(message.sent);
+                // Losses elsewhere do not fail a probe, but many can keep its refutation away.
+                let is_direct = [message.from, message.to]
+                    .iter()
+                    .all(|end| [pair.observer, pair.subject].contains(end));
+                if is_direct || !self.polls_subjects || reason != MissingReason::Lost {
+                    due.kept_away(message.sent, cause);
+                } else {
+                    due.hindered(message.sent, cause);
+                }
+            });
+            if *count as usize >= MAX_REMEMBERED {
+                // Earlier ones have been forgotten.
+                due.held_up(start..earliest, cause);
+            }
+        }
+
+        // A partition would also have blocked the heartbeats that were not sent.
+        if counts.blocked > 0 {
+            for period in separations() {
+                due.all_kept_away(&period, Cause::Partition);
+            }
+        }
+
+        // A paused subject neither sends its heartbeats nor answers requests. A paused observer
+        // neither reads heartbeats nor asks for them.
+        self.for_each(MissingReason::ReceiverPaused, pair, slot, start, |message| {
+            if message.to == pair.observer {
+                counts.receiver_paused += 1;
+                due.met_pause(ids.observer, message.sent, Cause::ObserverPause);
+            } else if message.to == pair.subject && self.needs_both_directions {
+                counts.not_sent += 1;
+                due.met_pause(ids.subject, message.sent, Cause::Pause);
+            }
+        });
+        for time in self.delayed_actions_of(pair.subject, start) {
+            counts.not_sent += 1;
+            due.met_pause(ids.subject, time, Cause::Pause);
+        }
+        if self.polls_subjects {
+            for time in self.delayed_actions_of(pair.observer, start) {
+                due.met_pause(ids.observer, time, Cause::ObserverPause);
+            }
+        }
 
         // Only the node that sends first has an action that can wait behind the requests of
         // clients. If the other node is busy, the message to it is in the log as `Queued`.
         let first_sender = if self.polls_subjects { pair.observer } else { pair.subject };
         let last_queued = self.last_queued_actions.get(first_sender.as_usize());
-        let was_busy = matches!(last_queued, Some(&Some(due)) if due >= start);
-
-        MissingCounts {
-            lost: count(MissingReason::Lost),
-            blocked: count(MissingReason::Blocked),
-            queued: count(MissingReason::Queued) + u32::from(was_busy),
-            receiver_paused,
-            not_sent: delayed + unanswered,
-            observer_paused: receiver_paused > 0 || self.observer_missed_polls(pair, slot, start),
+        if matches!(last_queued, Some(&Some(time)) if time >= start) {
+            counts.queued += 1;
+            due.held_up(start..Time::NEVER, Cause::Overload);
         }
+        counts
     }
 
-    /// Whether the observer was paused when it should have sent a request, and no later message was
-    /// lost, queued or blocked. Otherwise it has sent requests again since, and the pause is not
-    /// the cause.
-    fn observer_missed_polls(&self, pair: IndexPair, slot: Option<usize>, start: Time) -> bool {
-        if !self.polls_subjects {
-            return false;
-        }
-        let Some(last_due) = self.delayed_actions_of(pair.observer).max() else { return false };
-        if last_due < start {
-            return false;
-        }
-
-        let none_later =
-            |reason| self.count(reason, pair, slot, last_due.just_after(), any_message) == 0;
-        [MissingReason::Lost, MissingReason::Queued, MissingReason::Blocked]
-            .into_iter()
-            .all(none_later)
+    fn delayed_actions_of(&self, node: NodeIndex, start: Time) -> impl Iterator<Item = Time> {
+        let all = self.delayed_actions.get(node.as_usize()).into_iter().flatten();
+        all.copied().filter(move |time| *time >= start)
     }
 
-    fn delayed_actions_of(&self, node: NodeIndex) -> impl Iterator<Item = Time> {
-        self.delayed_actions.get(node.as_usize()).into_iter().flatten().copied()
-    }
-
-    /// Counts the messages missing for `reason` since `start` that matter to the pair and match
-    /// `includes`.
-    fn count(
+    /// Visits the messages that matter to a pair, and have gone missing for `reason` since `start`.
+    #[inline]
+    fn for_each(
         &self,
         reason: MissingReason,
         pair: IndexPair,
         slot: Option<usize>,
         start: Time,
-        includes: impl Fn(&MissingMessage) -> bool,
-    ) -> u32 {
-        let logs = &self.logs[reason as usize];
-        if !self.heartbeats_are_relayed {
-            let Some(slot) = slot else { return 0 };
-            return count_in(logs.get(slot), start, includes);
+        mut visit: impl FnMut(&MissingMessage),
+    ) {
+        let messages_in = |index: usize| {
+            let messages = match self.logs[reason as usize].get(index) {
+                Some(log) if log.latest >= start => &log.messages[..],
+                _ => &[],
+            };
+            messages.iter().filter(move |message| message.sent >= start)
+        };
+
+        if self.heartbeats_are_relayed {
+            messages_in(pair.observer.as_usize()).for_each(&mut visit);
+            // A message between the two nodes is in the logs of both, and must only count once.
+            messages_in(pair.subject.as_usize())
+                .filter(|message| message.from != pair.observer && message.to != pair.observer)
+                .for_each(visit);
+        } else if let Some(slot) = slot {
+            messages_in(slot).for_each(visit);
         }
-
-        let of_observer = count_in(logs.get(pair.observer.as_usize()), start, &includes);
-        // A message between the two nodes is in the logs of both, and must only count once.
-        let of_subject = count_in(logs.get(pair.subject.as_usize()), start, |message| {
-            includes(message) && message.from != pair.observer && message.to != pair.observer
-        });
-        of_observer + of_subject
     }
-}
-
-fn any_message(_: &MissingMessage) -> bool {
-    true
-}
-
-/// Counts the messages in a log that were sent at `start` or later, and match `includes`.
-#[inline]
-fn count_in(log: Option<&Log>, start: Time, includes: impl Fn(&MissingMessage) -> bool) -> u32 {
-    let Some(log) = log else { return 0 };
-    if log.latest < start {
-        return 0;
-    }
-    log.messages.iter().filter(|message| message.sent >= start && includes(message)).count() as u32
 }
 
 /// Appends to a list of at most [`MAX_REMEMBERED`] items. Drops irrelevant items before the list
@@ -223,6 +255,8 @@ mod tests {
     use hbsim_base::units::Span;
 
     use super::*;
+    use crate::outcome::{ScoreOptions, Scorer};
+    use crate::protocol::{Cluster, FaultEffect, FaultId, NodeId, Properties};
 
     const PAIR: IndexPair = IndexPair { observer: NodeIndex(1), subject: NodeIndex(0) };
 
@@ -238,10 +272,22 @@ mod tests {
         MissingMessage { sent: at(sent), from: NodeIndex(from), to: NodeIndex(to) }
     }
 
+    /// The counts while a partition isolates the subject.
+    fn missing_since(log: &MissingMessageLog, slot: Option<usize>, start: Time) -> MissingCounts {
+        let cluster = Cluster::of_peers(4);
+        let facts = RunFacts::plain(cluster);
+        let FaultEffect::Partition(outage) = FaultEffect::outage() else { unreachable!() };
+        facts.partitions.borrow_mut().start(FaultId(0), &outage, cluster, Some(NodeId(0)), start);
+
+        let scorer = Scorer::new(&facts, &Properties::default(), ScoreOptions::default());
+        let mut due = scorer.causes.due_heartbeats(NodeId(0), start..at(1000));
+        log.since(PAIR, slot, start, &facts, &mut due)
+    }
+
     #[test]
     fn an_empty_log_allocates_nothing() {
         let log = MissingMessageLog::new(&heartbeats(false, true), 1000, 1000);
-        assert_eq!(log.since(PAIR, Some(7), Time::ZERO), MissingCounts::default());
+        assert_eq!(missing_since(&log, Some(7), Time::ZERO), MissingCounts::default());
         assert_eq!(
             log.logs.iter().map(Vec::capacity).sum::<usize>() + log.delayed_actions.capacity(),
             0
@@ -256,7 +302,7 @@ mod tests {
             log.record(message(0, 1, second), MissingReason::Lost, 0, at(second));
         }
         assert!(log.logs[MissingReason::Lost as usize][0].messages.capacity() <= 4);
-        assert_eq!(log.since(PAIR, Some(0), at(999)).lost, 1);
+        assert_eq!(missing_since(&log, Some(0), at(999)).lost, 1);
     }
 
     #[test]
@@ -267,12 +313,12 @@ mod tests {
             log.record_for_nodes(message(0, 1, second), MissingReason::Lost);
             log.action_delayed(NodeIndex(0), at(second));
         }
-        let missing = log.since(PAIR, None, at(10));
+        let missing = missing_since(&log, None, at(10));
         assert_eq!(
             (missing.blocked, missing.lost, missing.not_sent),
             (1, MAX_REMEMBERED as u32, MAX_REMEMBERED as u32)
         );
-        assert_eq!(log.since(PAIR, None, at(11)).blocked, 0);
+        assert_eq!(missing_since(&log, None, at(11)).blocked, 0);
     }
 
     #[test]
@@ -282,7 +328,7 @@ mod tests {
             log.record_for_nodes(message(from, to, 5), MissingReason::Lost);
             log.record_for_nodes(message(from, to, 5), MissingReason::ReceiverPaused);
         }
-        let missing = log.since(PAIR, None, at(1));
+        let missing = missing_since(&log, None, at(1));
         assert_eq!(
             (missing.lost, missing.receiver_paused),
             (4, 2),

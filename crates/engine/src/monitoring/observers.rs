@@ -10,6 +10,8 @@
 //! With a rate limit, a death goes to `enqueue_death` first. A [`Notification`] then asks the event
 //! loop to come back when the limit permits the next death.
 
+use std::ops::Range;
+
 use hbsim_base::units::{Span, Time};
 
 use super::check_times::CheckTimes;
@@ -79,10 +81,19 @@ impl<D: Detector> Observers<D> {
         let cluster = facts.node_order.cluster();
         let verdict = &policy.verdict;
         let queue_count = if verdict.limit.is_some() { cluster.nodes() } else { 0 };
+        let mut consequences = Consequences::new(&facts, properties, score_options);
+        if properties.has_tables() {
+            let first_deadline = policy.detector.deadline(&policy.detector.start(Time::ZERO));
+            // A detector may have no deadline before its first heartbeat.
+            if first_deadline < Time::AFTER_ANY_RUN {
+                consequences.scorer.causes.set_timeout(first_deadline.since_start());
+            }
+        }
+
         Observers {
             policy: policy.clone(),
             cluster,
-            consequences: Consequences::new(&facts, properties, score_options),
+            consequences,
             facts,
             time_to_spread: properties.time_to_spread(cluster),
             notifications: Vec::new(),
@@ -248,29 +259,23 @@ impl<D: Detector> Observers<D> {
         IndexPair { observer: order.index_of(pair.observer), subject: order.index_of(pair.subject) }
     }
 
-    /// The last heartbeat, and the messages sent since `silent_from` that went missing. Messages
-    /// from before the subject's last restart do not count.
+    /// The last heartbeat, and what has become of those that were due in the `silence`.
     pub(super) fn evidence_from(
         &self,
         pair: IndexPair,
         slot: Option<usize>,
         last_heartbeat: Option<Time>,
-        silent_from: Time,
+        silence: Range<Time>,
     ) -> SilenceEvidence {
-        let Pair { observer, subject } = pair.ids(&self.facts.node_order);
-        let silent_from = silent_from.max(self.facts.truth().last_started(subject));
-        let mut missing = self.missing_messages.since(pair, slot, silent_from);
+        let subject = self.facts.node_order.node_at(pair.subject);
+        let is_since_start = last_heartbeat.is_none()
+            && silence.start == Time::ZERO
+            && self.facts.truth().last_started(subject) == Time::ZERO;
 
-        // Where other nodes relay heartbeats, the log has the blocked messages of both nodes to and
-        // from anybody. They only count if a partition has separated this pair.
-        if self.missing_messages.heartbeats_are_relayed
-            && !self.facts.partitions.borrow().blocked_since(observer, subject, silent_from)
-        {
-            missing.blocked = 0;
-        }
-
-        let is_since_start = last_heartbeat.is_none() && silent_from == Time::ZERO;
-        SilenceEvidence { last_heartbeat, is_since_start, missing, reported_by_other: false }
+        let mut due = self.consequences.scorer.causes.due_heartbeats(subject, silence.clone());
+        let missing = self.missing_messages.since(pair, slot, silence.start, &self.facts, &mut due);
+        let cause = due.main_cause();
+        SilenceEvidence { last_heartbeat, is_since_start, missing, cause, reported_by_other: false }
     }
 
     /// Notifies an observer of its new opinion, if the topology reacts to it.

@@ -430,8 +430,12 @@ impl Table {
         // A silence begins with a heartbeat, unless it has lasted since the observer started.
         let last_heartbeat = (since > self.started).then_some(since);
         let slot = None; // Pairs in tables have none.
-        let evidence =
-            observers.evidence_from(observers.indices_of(pair), slot, last_heartbeat, matters_from);
+        let evidence = observers.evidence_from(
+            observers.indices_of(pair),
+            slot,
+            last_heartbeat,
+            matters_from..now,
+        );
         SilenceEvidence { is_since_start, ..evidence }
     }
 }

@@ -5,6 +5,7 @@
 //! counted by node. Ended partitions are remembered, because they can explain a false positive.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
 
 use hbsim_base::units::Time;
 
@@ -28,11 +29,14 @@ struct PartitionSet {
     isolating_faults: BTreeMap<FaultId, (NodeId, BlockedDirection)>,
     /// The state of each node. Empty until a node is isolated.
     isolation_by_node: Vec<NodeIsolation>,
+    /// The last few periods in which each node was isolated.
+    isolated_during: BTreeMap<NodeId, VecDeque<Range<Time>>>,
 }
 
 /// A partition between groups of nodes.
 struct SidedPartition {
     fault_id: FaultId,
+    start: Time,
     direction: BlockedDirection,
     /// For each node, the index of its side, or [`NO_SIDE`].
     sides: Vec<u32>,
@@ -45,8 +49,6 @@ struct NodeIsolation {
     inward: u32,
     /// How many partitions block messages from it.
     outward: u32,
-    /// When the last partition ended.
-    ended: Option<Time>,
 }
 
 const FIRST_SIDE: u32 = 0;
@@ -80,6 +82,7 @@ impl Partitions {
         partition: &NetworkPartition,
         cluster: Cluster,
         node: Option<NodeId>,
+        now: Time,
     ) {
         let set = match partition.channel {
             Some(channel) => self.of_one_channel.entry(channel).or_default(),
@@ -91,6 +94,13 @@ impl Partitions {
             && let Some(node) = node
         {
             set.isolation_by_node.resize(cluster.nodes() as usize, NodeIsolation::default());
+            if !set.isolation_by_node[node.index()].is_active() {
+                let periods = set.isolated_during.entry(node).or_default();
+                periods.push_back(now..Time::NEVER);
+                if periods.len() > REMEMBERED_PARTITIONS {
+                    periods.pop_front();
+                }
+            }
             set.isolation_by_node[node.index()].update(direction, |count| *count += 1);
             set.isolating_faults.insert(fault_id, (node, direction));
             return;
@@ -104,7 +114,7 @@ impl Partitions {
                 sides[node as usize] = side as u32;
             }
         }
-        set.between_sides.push(SidedPartition { fault_id, direction, sides });
+        set.between_sides.push(SidedPartition { fault_id, start: now, direction, sides });
     }
 
     /// A partition ends.
@@ -126,11 +136,34 @@ impl Partitions {
             || self.of_one_channel.get(&channel).is_some_and(|set| set.blocks(from, to))
     }
 
-    /// Whether messages between two nodes, in either direction and on any channel, are blocked now
-    /// or were at some time after `since`.
-    pub(crate) fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
-        let mut all = self.of_one_channel.values().chain([&self.of_all_channels]);
-        all.any(|set| set.blocked_since(one, other, since))
+    /// The periods in which messages between two nodes were blocked, in either direction and on any
+    /// channel, unless they were over before `since`. One that goes on ends at [`Time::NEVER`].
+    pub(crate) fn separations(&self, one: NodeId, other: NodeId, since: Time) -> Vec<Range<Time>> {
+        let mut periods = Vec::new();
+        for set in self.of_one_channel.values().chain([&self.of_all_channels]) {
+            for node in [one, other] {
+                periods.extend(set.isolated_during.get(&node).into_iter().flatten().cloned());
+            }
+            let active = set.between_sides.iter().map(|partition| (partition, Time::NEVER));
+            let ended = set.recently_ended.iter().map(|(partition, end)| (partition, *end));
+            for (partition, end) in active.chain(ended) {
+                if partition.blocks(one, other) || partition.blocks(other, one) {
+                    periods.push(partition.start..end);
+                }
+            }
+        }
+
+        // Partitions that touch or overlap are one separation.
+        periods.sort_by_key(|period| period.start);
+        periods.dedup_by(|next, kept| {
+            let touches = next.start <= kept.end;
+            if touches {
+                kept.end = kept.end.max(next.end);
+            }
+            touches
+        });
+        periods.retain(|period| period.end >= since);
+        periods
     }
 }
 
@@ -144,7 +177,11 @@ impl PartitionSet {
         if let Some((node, direction)) = self.isolating_faults.remove(&fault_id) {
             let isolation = &mut self.isolation_by_node[node.index()];
             isolation.update(direction, |count| *count -= 1);
-            isolation.ended = Some(now);
+            if !isolation.is_active()
+                && let Some(period) = self.isolated_during.entry(node).or_default().back_mut()
+            {
+                period.end = now;
+            }
         }
         if let Some(position) =
             self.between_sides.iter().position(|partition| partition.fault_id == fault_id)
@@ -161,24 +198,6 @@ impl PartitionSet {
             |node: NodeId| self.isolation_by_node.get(node.index()).copied().unwrap_or_default();
         let is_isolated = from != to && (isolation(from).outward > 0 || isolation(to).inward > 0);
         is_isolated || self.between_sides.iter().any(|partition| partition.blocks(from, to))
-    }
-
-    fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
-        if self.blocks(one, other) || self.blocks(other, one) {
-            return true;
-        }
-
-        for node in [one, other] {
-            if let Some(isolation) = self.isolation_by_node.get(node.index())
-                && isolation.ended.is_some_and(|ended| ended >= since)
-            {
-                return true;
-            }
-        }
-
-        self.recently_ended.iter().any(|(partition, ended)| {
-            *ended >= since && (partition.blocks(one, other) || partition.blocks(other, one))
-        })
     }
 }
 
@@ -197,6 +216,10 @@ impl SidedPartition {
 }
 
 impl NodeIsolation {
+    fn is_active(self) -> bool {
+        self.inward + self.outward > 0
+    }
+
     /// Applies `change` to the count of each direction that a partition blocks.
     fn update(&mut self, direction: BlockedDirection, change: impl Fn(&mut u32)) {
         if direction != BlockedDirection::Out {
@@ -229,6 +252,7 @@ mod tests {
             &Arc::new(NetworkPartition { sides, direction, channel: None }),
             cluster,
             node.map(NodeId),
+            Time::ZERO,
         );
         all_blocked_pairs(&partitions)
     }
@@ -266,7 +290,13 @@ mod tests {
             })
         };
         for (fault_id, node) in [(1, 0), (2, 1), (3, 0)] {
-            partitions.start(FaultId(fault_id), &partition(node), Cluster::monitored(4, 1), None);
+            partitions.start(
+                FaultId(fault_id),
+                &partition(node),
+                Cluster::monitored(4, 1),
+                None,
+                Time::ZERO,
+            );
         }
         assert_eq!(all_blocked_pairs(&partitions).len(), 8);
         partitions.end(FaultId(1), Time::from_nanos(1));
@@ -291,12 +321,18 @@ mod tests {
             direction: BlockedDirection::Both,
             channel: None,
         });
-        partitions.start(FaultId(1), &one_side, Cluster::monitored(4, 1), None);
-        partitions.start(FaultId(2), &isolation, Cluster::monitored(4, 1), Some(NodeId(3)));
+        partitions.start(FaultId(1), &one_side, Cluster::monitored(4, 1), None, Time::ZERO);
+        partitions.start(
+            FaultId(2),
+            &isolation,
+            Cluster::monitored(4, 1),
+            Some(NodeId(3)),
+            Time::ZERO,
+        );
         let blocked_since = |partitions: &Partitions, since| {
             let pairs = (0..5).flat_map(|one| (one + 1..5).map(move |other| (one, other)));
             let blocked_since = pairs.filter(|(one, other)| {
-                partitions.blocked_since(NodeId(*one), NodeId(*other), at(since))
+                !partitions.separations(NodeId(*one), NodeId(*other), at(since)).is_empty()
             });
             blocked_since.collect::<Vec<(u32, u32)>>()
         };

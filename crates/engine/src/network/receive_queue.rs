@@ -64,6 +64,13 @@ impl<M> ReceiveQueue<M> {
         self.queue.iter().map(|(_, message)| message)
     }
 
+    /// About how long the last message will take, if each needs `extra_delay` longer than the
+    /// capacity says. The first one may have shown that it is longer.
+    pub(crate) fn expected_delay(&self, extra_delay: Span, now: Time) -> Span {
+        let of_first = self.queue.front().map_or(Span::ZERO, |(arrived, _)| now - *arrived);
+        (self.capacity.per_message + extra_delay).times(self.queue.len() as u64).max(of_first)
+    }
+
     /// Adds a message that arrived at `arrived`. If the node handles it at once, that takes
     /// `extra_delay` longer than the capacity says. Only messages that arrive after `warm_up_end`
     /// count in the waiting times.

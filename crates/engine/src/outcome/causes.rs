@@ -1,20 +1,22 @@
 //! Why a living node seems dead.
 //!
-//! Usually, the observer knows which messages of its subject went missing, and hands that in as
-//! *evidence*. For example, if the last two heartbeats were lost, the cause is packet loss.
-//!
-//! In gossip, a heartbeat takes many paths, so a missing message explains nothing. There, the
-//! scorer keeps a record of `recent_faults`, and looks for the cause in that. Gossip can also have
-//! millions of wrong opinions, so only its false positives are counted by cause.
+//! Usually, the cause is whatever kept away most of the `due_heartbeats`. In gossip, a heartbeat
+//! takes many paths, so a missing message explains nothing. There, the cause is the recent fault that
+//! has silenced the node for longest.
 
-use hbsim_base::units::Time;
+use std::cmp::Reverse;
+use std::ops::Range;
 
+use hbsim_base::units::{Span, Time};
+
+use super::due_heartbeats::DueHeartbeats;
 use super::evidence::{Reason, SilenceEvidence};
+use super::interruptions::Interruptions;
 use super::measurement::Measurement;
 use super::recent_faults::RecentFaults;
 use super::run_outcome::Cause;
-use crate::protocol::{NodeId, NodeMap, Pair};
-use crate::truth::Change;
+use crate::protocol::{NodeId, NodeMap, Pair, ProcessPart};
+use crate::truth::{Change, Condition};
 use crate::verdicts::Verdicts;
 
 pub(crate) struct Causes {
@@ -22,6 +24,11 @@ pub(crate) struct Causes {
     /// Why an observer last found each subject silent while it was alive, since it was last marked
     /// up. If none has, the cause is a report from another node.
     last_silences: NodeMap<Reason>,
+    pub pauses: Interruptions,
+    /// When nodes were not live.
+    pub(super) downtimes: Interruptions,
+    /// In gossip, a pause or a partition must last this long to be a cause.
+    shortest_fault: Span,
     /// Only gossip keeps these.
     pub recent_faults: Option<RecentFaults>,
     /// When an observer last gave up on a subject of which it had not heard in the whole run.
@@ -30,18 +37,54 @@ pub(crate) struct Causes {
 
 impl Causes {
     pub(super) fn new(measurement: &Measurement) -> Causes {
+        let negligible = measurement.properties.heartbeats.negligible_delay;
         Causes {
             measurement: measurement.clone(),
             last_silences: NodeMap::table(),
+            shortest_fault: Span::ZERO,
+            pauses: Interruptions::new(negligible),
+            downtimes: Interruptions::new(negligible),
             recent_faults: measurement.is_gossip.then(|| RecentFaults::new(measurement)),
             gave_up_on_unheard_at: None,
         }
     }
 
+    /// Says how long the detector waits at first. What it waits beyond the time to spread must be
+    /// explained by faults, so one that covers little of that is innocent.
+    pub(crate) fn set_timeout(&mut self, timeout: Span) {
+        /// This is less than half, because a detector may learn a shorter timeout.
+        const LITTLE: f64 = 0.25;
+        self.shortest_fault =
+            (timeout - timeout.min(self.measurement.time_to_spread)).fraction(LITTLE);
+    }
+
     pub(super) fn condition_changed(&mut self, change: Change, now: Time) {
-        if let Some(recent_faults) = &mut self.recent_faults {
-            recent_faults.condition_changed(change, now);
+        let needs_application = self.measurement.properties.process.needs_application();
+        let is_paused = |Condition { halted, .. }| {
+            halted.contains(ProcessPart::Whole)
+                || halted.contains(ProcessPart::Io)
+                || (needs_application && halted.contains(ProcessPart::Application))
+        };
+        if change.begins(is_paused) {
+            self.pauses.begin(change.node, now);
+        } else if change.ends(is_paused) {
+            self.pauses.end(change.node, now);
         }
+
+        if change.ends(Condition::is_live) {
+            self.downtimes.begin(change.node, now);
+        } else if change.begins(Condition::is_live) {
+            self.downtimes.end(change.node, now);
+        }
+    }
+
+    /// The heartbeats of a silence. Its observer adds what it knows of their fates.
+    pub(crate) fn due_heartbeats(
+        &self,
+        subject: NodeId,
+        silence: Range<Time>,
+    ) -> DueHeartbeats<'_> {
+        DueHeartbeats::new(self, &self.measurement.properties.heartbeats, subject, silence)
     }
 
     /// An observer considers a subject dead.
@@ -93,14 +136,45 @@ impl Causes {
                 || has_restarted(pair.subject)
                 || has_restarted(pair.observer);
             let without_fault = if is_starting { Cause::StartUp } else { Cause::Latency };
-            return recent_faults.cause(pair, recent_from, now).unwrap_or(without_fault);
+            return self.longest_fault(recent_faults, pair, now).unwrap_or(without_fault);
         }
 
         // Heartbeats from before a restart do not count.
         let was_heard =
             evidence.last_heartbeat.is_some_and(|sent| sent >= truth.last_started(pair.subject));
         let without_fault = if was_heard { Cause::Latency } else { Cause::StartUp };
-        evidence.missing.cause().unwrap_or(without_fault)
+        evidence.cause.unwrap_or(without_fault)
+    }
+
+    /// In gossip: the fault that has kept a subject from an observer for longest. It must be so
+    /// recent that later heartbeats may not have spread yet.
+    fn longest_fault(&self, recent: &RecentFaults, pair: Pair, now: Time) -> Option<Cause> {
+        let Pair { observer, subject } = pair;
+        let from = self.measurement.spreading_since(now);
+        let longest = |periods: &[Range<Time>]| {
+            periods
+                .iter()
+                .map(|period| period.end.min(now) - period.start)
+                .filter(|length| *length >= self.shortest_fault)
+                .fold(Span::ZERO, Span::max)
+        };
+        let of_either = |silenced: fn(&RecentFaults, NodeId, Time) -> Span| {
+            silenced(recent, observer, now).max(silenced(recent, subject, now))
+        };
+        let separations =
+            self.measurement.facts.partitions.borrow().separations(observer, subject, from);
+
+        let lengths = [
+            (Cause::Partition, longest(&separations)),
+            (Cause::Pause, longest(self.pauses.since(subject, from))),
+            (Cause::ObserverPause, longest(self.pauses.since(observer, from))),
+            (Cause::Overload, of_either(RecentFaults::silenced_by_queues)),
+            (Cause::Loss, of_either(RecentFaults::silenced_by_loss)),
+            (Cause::StartUp, longest(self.downtimes.since(subject, from))),
+        ];
+        let (cause, length) = lengths.into_iter().min_by_key(|(_, length)| Reverse(*length))?;
+        // A shorter fault delays a heartbeat less than the choice of partners does.
+        (length > Span::ZERO && length >= recent.half_intervals(1)).then_some(cause)
     }
 
     /// Why a living subject is marked down now.

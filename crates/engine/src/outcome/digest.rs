@@ -8,7 +8,7 @@
 
 use std::fmt;
 
-use hbsim_base::units::Time;
+use hbsim_base::units::{Span, Time};
 
 use super::message_counts::MessageCounts;
 use super::run_outcome::{Durations, Outcome};
@@ -40,7 +40,11 @@ impl Digest {
 
     fn add_outcome(&mut self, outcome: &Outcome) {
         for crash in &outcome.crashes {
-            self.add_all(&[crash.node.0.into(), crash.at.nanos(), crash.outcome() as u64]);
+            self.add_all(&[
+                crash.node.0.into(),
+                crash.at.nanos(),
+                crash.outcome(Span::ZERO) as u64,
+            ]);
             self.add_time(crash.restarted);
             self.add_time(crash.declared);
             self.add_time(crash.first_detected);

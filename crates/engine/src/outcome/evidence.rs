@@ -11,8 +11,10 @@ pub(crate) struct SilenceEvidence {
     pub last_heartbeat: Option<Time>,
     /// Whether the observer has watched since the run began, and has received no heartbeat yet.
     pub is_since_start: bool,
-    /// What prevented further heartbeats.
+    /// The messages that have gone missing since.
     pub missing: MissingCounts,
+    /// What has kept away most heartbeats; `None` if they were only late.
+    pub cause: Option<Cause>,
     /// Whether another node reported the death.
     pub reported_by_other: bool,
 }

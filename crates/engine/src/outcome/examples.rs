@@ -1,6 +1,4 @@
-//! A few nodes that a picture of the run can show, and the number of partitions.
-
-use hbsim_base::units::Time;
+//! A few nodes that a picture of the run can show.
 
 use super::measurement::Measurement;
 use super::run_outcome::Outcome;
@@ -14,7 +12,6 @@ const MAX_EXAMPLES_PER_FAULT: usize = 4;
 #[derive(Default)]
 pub(super) struct Examples {
     disturbed: Vec<NodeId>,
-    partitions: u64,
 }
 
 impl Examples {
@@ -23,11 +20,7 @@ impl Examples {
         measurement: &Measurement,
         effect: &FaultEffect,
         node: Option<NodeId>,
-        now: Time,
     ) {
-        if matches!(effect, FaultEffect::Partition(_)) && measurement.counts(now) {
-            self.partitions += 1;
-        }
         if self.disturbed.len() >= MAX_EXAMPLES {
             return;
         }
@@ -46,7 +39,6 @@ impl Examples {
 
     pub(super) fn finish(self, measurement: &Measurement, outcome: &mut Outcome) {
         outcome.first_disturbed = self.disturbed;
-        outcome.partitions = self.partitions;
 
         let followed = &measurement.facts.followed;
         if followed.is_sample() {

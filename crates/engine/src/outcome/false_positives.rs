@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hbsim_base::units::Time;
+use hbsim_base::units::{Span, Time};
 
 use super::causes::Causes;
 use super::evidence::Reason;
@@ -28,8 +28,11 @@ pub(super) struct FalsePositives {
 
     by_duration: BTreeMap<(DurationClass, Cause), u64>,
     at_start: u64,
+    from_warm_up: u64,
     first: Option<(Time, NodeId)>,
     downtime_nanos: u128,
+    /// How many live nodes are marked down now because of a partition.
+    pub down_by_partition: u32,
     pub flickers: BTreeSet<(NodeId, Time)>,
 }
 
@@ -41,11 +44,31 @@ struct Subject {
     end: Option<Time>,
     /// Why it was marked down although it is live.
     reason: Option<Reason>,
+    /// Whether the subject has been live since the episode began.
+    is_false: bool,
     /// When the false positive began that has yet to be counted.
     open_false_positive: Option<Time>,
     falsely_down_since: Option<Time>,
+    longest_downtime: Span,
     /// How many false positives about it have been counted. Only a sample needs that.
     count: u64,
+}
+
+impl Subject {
+    /// A false positive from the warm-up counts if it lasts into the measured time. Otherwise a node
+    /// that is marked down nearly all the time could have none.
+    fn open_if_down_at(&mut self, count_from: Time, now: Time) {
+        if let Some(since) = self.falsely_down_since
+            && since < count_from
+            && count_from < now
+        {
+            self.open_false_positive = Some(since);
+        }
+    }
+
+    fn is_cut_off(&self) -> bool {
+        self.reason.is_some_and(|reason| reason.cause == Cause::Partition)
+    }
 }
 
 impl FalsePositives {
@@ -55,8 +78,10 @@ impl FalsePositives {
             subjects: NodeMap::table(),
             by_duration: BTreeMap::new(),
             at_start: 0,
+            from_warm_up: 0,
             first: None,
             downtime_nanos: 0,
+            down_by_partition: 0,
             flickers: BTreeSet::new(),
         }
     }
@@ -79,19 +104,25 @@ impl FalsePositives {
             self.count_if_open(node);
             let subject = self.subjects.get_or_default(node);
             subject.start = now;
+            subject.is_false = is_live;
             subject.reason = is_live.then(|| causes.of_false_positive(node, verdicts, now));
             subject.open_false_positive = (is_live && self.measurement.counts(now)).then_some(now);
         } else if self.measurement.facts.records_events() {
             self.flickers.insert((node, now));
         }
 
-        let subject = self.subjects.get_or_default(node);
-        subject.end = None;
-        subject.falsely_down_since = is_live.then_some(now);
+        self.subjects.get_or_default(node).end = None;
+        if is_live {
+            self.begin_downtime(node, now);
+        }
     }
 
     pub(super) fn marked_up(&mut self, node: NodeId, now: Time) {
-        self.subjects.get_or_default(node).end = Some(now);
+        let subject = self.subjects.get_or_default(node);
+        subject.end = Some(now);
+        if subject.is_false {
+            subject.open_if_down_at(self.measurement.options.count_from, now);
+        }
         self.end_downtime(node, now);
     }
 
@@ -107,23 +138,16 @@ impl FalsePositives {
             self.close(node, now);
         } else if change.begins(Condition::is_live) && verdicts.is_marked_down(node) {
             let subject = self.subjects.get_or_default(node);
-            subject.falsely_down_since = Some(now);
             subject.reason.get_or_insert_with(|| causes.of_false_positive(node, verdicts, now));
+            self.begin_downtime(node, now);
         }
     }
 
     /// The subject fails or the run ends, so all that is open is counted.
     fn close(&mut self, node: NodeId, now: Time) {
         let Some(subject) = self.subjects.get_mut(node) else { return };
-        // A false positive from the warm-up counts if it has lasted until now. Otherwise a node
-        // that is always marked down would have none.
-        let count_from = self.measurement.options.count_from;
-        if let Some(since) = subject.falsely_down_since
-            && since < count_from
-            && count_from < now
-        {
-            subject.open_false_positive = Some(since);
-        }
+        subject.open_if_down_at(self.measurement.options.count_from, now);
+        subject.is_false = false;
         self.count_if_open(node);
         self.end_downtime(node, now);
     }
@@ -142,14 +166,26 @@ impl FalsePositives {
         *self.by_duration.entry((duration, cause)).or_default() += weight;
         if is_at_start {
             self.at_start += weight;
+        } else if !self.measurement.counts(start) {
+            self.from_warm_up += weight;
         }
         if self.first.is_none_or(|first| (start, node) < first) {
             self.first = Some((start, node));
         }
     }
 
+    fn begin_downtime(&mut self, node: NodeId, now: Time) {
+        let subject = self.subjects.get_or_default(node);
+        subject.falsely_down_since = Some(now);
+        self.down_by_partition += u32::from(subject.is_cut_off());
+    }
+
     fn end_downtime(&mut self, node: NodeId, now: Time) {
-        if let Some(since) = self.subjects.get_or_default(node).falsely_down_since.take() {
+        let subject = self.subjects.get_or_default(node);
+        if let Some(since) = subject.falsely_down_since.take() {
+            self.down_by_partition -= u32::from(subject.is_cut_off());
+            subject.longest_downtime =
+                subject.longest_downtime.max(self.measurement.counted_span(since, now));
             self.downtime_nanos += self.measurement.weighted_nanos(node, since, now);
         }
     }
@@ -161,13 +197,11 @@ impl FalsePositives {
     pub(super) fn finish(&mut self, end: Time, outcome: &mut Outcome) {
         let measured = self.measurement.counted_span(Time::ZERO, end);
         for node in self.subjects.nodes() {
-            // A live node is stuck if it has been marked down for the whole second half.
-            if let Some(since) = self.subjects.get_or_default(node).falsely_down_since
-                && self.measurement.counted_span(since, end).times(2) > measured
-            {
+            self.close(node, end);
+            // A live node is stuck if it is marked down for most of the time, without a break.
+            if self.subjects.get_or_default(node).longest_downtime.times(2) > measured {
                 outcome.stuck_down += self.measurement.weight_of(node);
             }
-            self.close(node, end);
         }
 
         for (&(_, cause), count) in &self.by_duration {
@@ -176,6 +210,7 @@ impl FalsePositives {
         }
         outcome.false_positives_by_duration = std::mem::take(&mut self.by_duration);
         outcome.false_positives_at_start = self.at_start;
+        outcome.false_positives_from_warm_up = self.from_warm_up;
         outcome.first_false_positive = self.first;
         outcome.false_downtime_nanos = self.downtime_nanos;
     }

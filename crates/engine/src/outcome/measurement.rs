@@ -28,7 +28,7 @@ pub(super) struct Measurement {
     pub subjects: u32,
     /// Whether members pass on the heartbeats of others, in tables.
     pub is_gossip: bool,
-    time_to_spread: Span,
+    pub time_to_spread: Span,
 }
 
 impl Measurement {

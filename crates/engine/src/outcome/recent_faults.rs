@@ -1,60 +1,37 @@
-//! Why the heartbeats of a member have not spread, where members pass them on by gossip.
+//! Which members of gossip have lately lost messages, or let them wait in a queue.
 //!
-//! Elsewhere, the cause of a silence follows from the messages that went missing between two nodes.
-//! In gossip, a heartbeat takes many paths, and some message is always missing on one of them. So
-//! the cause is a fault that was serious enough to hold up all paths, and so recent that news from
-//! after it may not have spread yet. Without such a fault, the timeout is too short for gossip.
-//!
-//! A *round* is one heartbeat interval. Suppose that news needs 6 rounds to reach most members.
-//! Then packet loss is the cause if the subject or the observer has lost messages in at least 4 of
-//! the last 7 rounds, and no partition, pause or overload explains the silence.
-
-use std::cell::RefCell;
-use std::rc::Rc;
+//! A *round* is one heartbeat interval. A member exchanges several messages in each, and large ones
+//! are lost very often. So only losses in most of the recent rounds can have silenced it.
 
 use hbsim_base::units::{Span, Time};
 
 use super::measurement::Measurement;
-use super::run_outcome::Cause;
-use crate::network::partitions::Partitions;
-use crate::protocol::{NodeId, Pair, ProcessPart};
-use crate::truth::Change;
+use crate::protocol::NodeId;
 
-/// A pause counts from this share of an interval. Shorter ones happen all the time, and delay a
-/// heartbeat less than the choice of partners does.
-const SHORTEST_PAUSE_IN_INTERVALS: f64 = 0.5;
-
-/// What has happened to each member lately.
+/// What has happened to the messages of each member.
 pub(crate) struct RecentFaults {
-    /// Shared with the event loop.
-    partitions: Rc<RefCell<Partitions>>,
-    members: Vec<FaultsOfMember>,
-    /// The losses of each member. Large messages are lost very often, so this list is kept compact.
-    losses: Vec<LossyRounds>,
+    losses: Vec<Rounds>,
+    waits: Vec<Rounds>,
     interval: Span,
     rounds_to_spread: u32,
 }
 
-#[derive(Clone, Default)]
-struct FaultsOfMember {
-    paused_since: Option<Time>,
-    /// The end of the last pause that counts.
-    resumed: Option<Time>,
-    /// When the last message was sent that had to wait there, behind messages or client requests.
-    last_queued: Option<Time>,
-}
-
-/// The rounds in which a message from or to a member was lost. For example, losses in rounds 7, 9
-/// and 10 are stored as `last: 10, bits: 0b1011`.
+/// A set of recent rounds. For example, rounds 7, 9 and 10 are `last: 10, bits: 0b1011`.
 #[derive(Clone, Copy, Default)]
-struct LossyRounds {
-    /// The number of the last such round.
+struct Rounds {
     last: u64,
-    /// The lowest bit stands for that round, the next for the one before, and so on.
+    /// The lowest bit stands for the last round, the next for the one before, and so on.
     bits: u64,
 }
 
-impl LossyRounds {
+impl Rounds {
+    /// TCP can report a message late. If a later round is in the set already, this does nothing.
+    #[inline]
+    fn insert(&mut self, round: u64) {
+        let last = round.max(self.last);
+        *self = Rounds { last, bits: self.bits_at(last) | 1 };
+    }
+
     /// The bits, shifted so that the lowest stands for `round`, which is not before `last`.
     #[inline]
     fn bits_at(self, round: u64) -> u64 {
@@ -63,82 +40,49 @@ impl LossyRounds {
 }
 
 impl RecentFaults {
-    pub(super) fn new(measurement: &Measurement) -> RecentFaults {
-        let Measurement { facts, properties, cluster, .. } = measurement;
+    pub(super) fn new(Measurement { properties, cluster, .. }: &Measurement) -> RecentFaults {
         RecentFaults {
-            partitions: Rc::clone(&facts.partitions),
-            members: vec![FaultsOfMember::default(); cluster.nodes() as usize],
-            losses: vec![LossyRounds::default(); cluster.nodes() as usize],
+            losses: vec![Rounds::default(); cluster.nodes() as usize],
+            waits: vec![Rounds::default(); cluster.nodes() as usize],
             interval: properties.heartbeats.interval,
             rounds_to_spread: cluster.rounds_to_spread(),
         }
     }
 
-    pub(super) fn condition_changed(&mut self, change: Change, now: Time) {
-        let shortest_pause = self.interval.fraction(SHORTEST_PAUSE_IN_INTERVALS);
-        let member = &mut self.members[change.node.index()];
-        // If the application gossips itself, its stall halts the whole process, too.
-        if change.after.halted.iter().any(|part| part != ProcessPart::Application) {
-            member.paused_since.get_or_insert(now);
-        } else if member.paused_since.take().is_some_and(|since| now - since >= shortest_pause) {
-            member.resumed = Some(now);
-        }
-    }
-
     pub(crate) fn message_queued(&mut self, receiver: NodeId, sent: Time) {
-        self.members[receiver.index()].last_queued = Some(sent);
+        let round = self.round_at(sent);
+        self.waits[receiver.index()].insert(round);
     }
 
-    /// The network has lost a message between these nodes. Marks the round in which it was sent.
-    ///
-    /// This assumes that losses are reported in the order in which the messages were sent. TCP can
-    /// report a message later, for example when its acknowledgement is lost. If a later round of
-    /// a node is marked already, such a loss is not counted for that node.
     pub(crate) fn message_lost(&mut self, ends: [NodeId; 2], sent: Time) {
         let round = self.round_at(sent);
         for node in ends {
-            let losses = &mut self.losses[node.index()];
-            let last = round.max(losses.last);
-            *losses = LossyRounds { last, bits: losses.bits_at(last) | 1 };
+            self.losses[node.index()].insert(round);
         }
+    }
+
+    /// About how long losses have silenced a member: its lossy rounds beyond half of all.
+    pub(super) fn silenced_by_loss(&self, node: NodeId, now: Time) -> Span {
+        let lossy = self.count_recent(self.losses[node.index()], now);
+        self.half_intervals((2 * lossy).saturating_sub(self.rounds_to_spread))
+    }
+
+    /// The same for queues. A message that waits still arrives, so its round counts half.
+    pub(super) fn silenced_by_queues(&self, node: NodeId, now: Time) -> Span {
+        self.half_intervals(self.count_recent(self.waits[node.index()], now))
+    }
+
+    pub(super) fn half_intervals(&self, count: u32) -> Span {
+        self.interval.fraction(0.5).times(count.into())
+    }
+
+    /// How many of these rounds are still spreading, or have just begun.
+    fn count_recent(&self, rounds: Rounds, now: Time) -> u32 {
+        let recent = !u64::MAX.unbounded_shl(self.rounds_to_spread + 1);
+        (rounds.bits_at(self.round_at(now)) & recent).count_ones()
     }
 
     fn round_at(&self, time: Time) -> u64 {
         time.nanos() / self.interval.nanos().max(1)
-    }
-
-    /// Whether a member has lost messages in most of the rounds that are still spreading.
-    fn has_lost_many(&self, node: NodeId, now: Time) -> bool {
-        // A mask with one bit for each of these rounds, and one for the round that has just begun.
-        let recent_rounds = !u64::MAX.unbounded_shl(self.rounds_to_spread + 1);
-        let lossy = self.losses[node.index()].bits_at(self.round_at(now)) & recent_rounds;
-        2 * lossy.count_ones() > self.rounds_to_spread
-    }
-
-    /// The fault since `from` that has kept the heartbeats of a subject from an observer, if any.
-    pub(super) fn cause(&self, pair: Pair, from: Time, now: Time) -> Option<Cause> {
-        let observer = &self.members[pair.observer.index()];
-        let subject = &self.members[pair.subject.index()];
-        let shortest_pause = self.interval.fraction(SHORTEST_PAUSE_IN_INTERVALS);
-        let was_paused = |member: &FaultsOfMember| {
-            member.resumed.is_some_and(|resumed| resumed >= from)
-                || member.paused_since.is_some_and(|since| now - since >= shortest_pause)
-        };
-        let was_overloaded =
-            |member: &FaultsOfMember| member.last_queued.is_some_and(|sent| sent >= from);
-
-        if self.partitions.borrow().blocked_since(pair.observer, pair.subject, from) {
-            Some(Cause::Partition)
-        } else if was_paused(subject) {
-            Some(Cause::Pause)
-        } else if was_paused(observer) {
-            Some(Cause::ObserverPause)
-        } else if was_overloaded(observer) || was_overloaded(subject) {
-            Some(Cause::Overload)
-        } else if self.has_lost_many(pair.subject, now) || self.has_lost_many(pair.observer, now) {
-            Some(Cause::Loss)
-        } else {
-            None
-        }
     }
 }

@@ -44,9 +44,11 @@ pub struct Outcome {
     pub false_positives_by_duration: BTreeMap<(DurationClass, Cause), u64>,
     /// How many of them happened only because the run had begun, and no heartbeat had arrived yet.
     pub false_positives_at_start: u64,
+    /// How many of the others began in the warm-up, and lasted beyond it.
+    pub false_positives_from_warm_up: u64,
     /// How many wrong opinions happened only because the run had begun.
     pub wrong_opinions_at_start: u64,
-    /// Living nodes that were marked down from the first half of the measured time until its end.
+    /// Living nodes that were marked down for most of the measured time, without a break.
     pub stuck_down: u64,
     /// Wrong opinions that began after the warm-up and whose duration is known.
     pub wrong_opinions_ended: u64,
@@ -69,9 +71,11 @@ pub struct Outcome {
     pub longest_overlooked: Span,
     /// The time during which living nodes were marked down, summed over all nodes.
     pub false_downtime_nanos: u128,
-    /// The time during which two living nodes had marked each other down; `None` if members do not
-    /// watch each other.
+    /// The time during which two living nodes had marked each other down because of a partition;
+    /// `None` if members do not watch each other.
     pub split_brain_nanos: Option<u128>,
+    /// How many such periods there were.
+    pub split_brains: u64,
     /// How often an observer declared a node dead again soon after it had trusted it.
     pub flaps: u64,
     /// The time during which nobody could decide about a node, summed over all nodes; `None` with
@@ -91,8 +95,6 @@ pub struct Outcome {
     pub first_followed: Vec<NodeId>,
     /// The first few nodes that a fault has hit. Of a sample, only its members are named.
     pub first_disturbed: Vec<NodeId>,
-    /// How many partitions began after the warm-up.
-    pub partitions: u64,
 }
 
 impl Outcome {
@@ -105,9 +107,8 @@ impl Outcome {
 /// Why an observer suspected a living node or considered it dead, or why the cluster marked it
 /// down.
 ///
-/// If several causes apply, the first one in this list counts. A message is "missing" if it would
-/// have arrived after the last heartbeat. In gossip, only serious faults count: see
-/// `recent_faults`.
+/// It is whatever kept away most of the heartbeats that were due. In a tie, the first one in this
+/// list counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Cause {
     /// Another node reported it.
@@ -124,10 +125,9 @@ pub enum Cause {
     Overload,
     /// The network lost a missing message.
     Loss,
-    /// No message is missing, but the observer has not received a heartbeat yet since the subject
-    /// started or the observer began to watch.
+    /// The subject was down until just before, or its first heartbeat was late.
     StartUp,
-    /// No message is missing. The next heartbeat only came too late.
+    /// The heartbeats were only late.
     Latency,
 }
 
@@ -173,31 +173,12 @@ pub struct MissingCounts {
     pub receiver_paused: u32,
     /// Messages that the subject did not send because it was paused.
     pub not_sent: u32,
-    /// Whether the observer was paused when it should have received a message or sent a request.
-    pub(crate) observer_paused: bool,
 }
 
 impl MissingCounts {
     /// Messages that reached the observer but were not read.
     pub fn waiting(&self) -> u32 {
         self.queued + self.receiver_paused
-    }
-
-    /// The cause that comes first in [`Cause::ALL`].
-    pub fn cause(&self) -> Option<Cause> {
-        if self.blocked > 0 {
-            Some(Cause::Partition)
-        } else if self.not_sent > 0 {
-            Some(Cause::Pause)
-        } else if self.observer_paused {
-            Some(Cause::ObserverPause)
-        } else if self.queued > 0 {
-            Some(Cause::Overload)
-        } else if self.lost > 0 {
-            Some(Cause::Loss)
-        } else {
-            None
-        }
     }
 }
 
@@ -296,7 +277,7 @@ pub enum CrashOutcome {
     Detected,
     /// The node was already marked down.
     AlreadyDead,
-    /// The node was back before the cluster noticed the crash. That is no failure of the detector.
+    /// The node was back before the cluster noticed the crash.
     Unnoticed,
     /// It was not detected, and too few observers were alive to decide, even if the node came back.
     Unobserved,
@@ -334,13 +315,15 @@ impl CrashRecord {
         }
     }
 
-    /// How the crash ended.
-    pub fn outcome(&self) -> CrashOutcome {
+    /// How the crash ended, if the settings allow `time_to_detect` for a detection.
+    pub fn outcome(&self, time_to_detect: Span) -> CrashOutcome {
+        // A live observer could have missed such a crash, too.
+        let is_brief = self.restarted.is_some_and(|back| back - self.at <= time_to_detect);
         if self.already_declared {
             CrashOutcome::AlreadyDead
         } else if self.declared.is_some() {
             CrashOutcome::Detected
-        } else if self.was_unobserved {
+        } else if self.was_unobserved && !is_brief {
             CrashOutcome::Unobserved
         } else if self.restarted.is_some() {
             CrashOutcome::Unnoticed

@@ -156,6 +156,10 @@ pub(crate) trait Deciding {
     fn trust(&mut self, subject: NodeId);
     /// Declares `subject` dead for the cluster, where the protocol or its leader has the authority.
     fn declare_dead(&mut self, subject: NodeId);
+
+    /// This node is about to declare itself dead, because `peer` has confirmed none of its heartbeats
+    /// after `since`. That only gives the false positive its cause.
+    fn explain_giving_up(&mut self, _peer: NodeId, _since: Time) {}
     /// Withdraws the verdict of `declare_dead`.
     fn declare_alive(&mut self, subject: NodeId);
     /// This node has a new role in the election of a leader, or begins a further term as leader.

@@ -42,11 +42,18 @@ pub struct Heartbeats {
     pub bytes: u64,
     /// The usual time between two heartbeats. The scenario sets it.
     pub interval: Span,
+    /// After a heartbeat that fails, the next one is sent and arrives within this time, if all goes
+    /// well. The scenario sets it for a run.
+    pub gap_after_failure: Span,
+    /// A shorter wait is hardly ever the cause of a silence. The scenario sets it for a run.
+    pub negligible_delay: Span,
     /// Whether observers send requests and nodes answer. Then a paused observer is itself the
     /// reason for a silence.
     pub are_replies: bool,
     /// Whether each heartbeat is acknowledged.
     pub are_acknowledged: bool,
+    /// Whether the sender gives up without a reply, as the holder of a lease does.
+    pub(crate) need_confirmation: bool,
     /// Whether an observer can also send a request outside its schedule.
     pub are_on_demand: bool,
     /// Whether nodes pass on heartbeats of others. Then any lost message can be the reason for a

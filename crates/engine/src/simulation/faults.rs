@@ -35,7 +35,7 @@ pub(super) fn apply_due(run: &mut EventLoop<'_, impl FullTopology, impl Detector
         let id = FaultId(*fault_id);
         run.state.faults.by_id.insert(id, (node, effect));
         for detector in &mut run.state.detectors {
-            detector.observers.consequences.scorer.fault_started(effect, node, now);
+            detector.observers.consequences.scorer.fault_started(effect, node);
         }
         if let Some(node) = node
             && changes_condition(effect)
@@ -122,7 +122,11 @@ fn begin_in_surroundings(
     match (&fault.effect, fault.node) {
         (FaultEffect::Partition(partition), node) => {
             let cluster = state.setup.cluster;
-            state.facts.partitions.borrow_mut().start(fault.id, partition, cluster, node);
+            state
+                .facts
+                .partitions
+                .borrow_mut()
+                .start(fault.id, partition, cluster, node, state.now);
             state.update_direct_delivery();
         }
         (FaultEffect::Degradation(degradation), node) => {

@@ -338,6 +338,24 @@ impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
         }
     }
 
+    fn explain_giving_up(&mut self, peer: NodeId, since: Time) {
+        let pair = self.pair(peer).reversed();
+        let order = &self.state.node_order;
+        let pair = IndexPair {
+            observer: order.index_of(pair.observer),
+            subject: order.index_of(pair.subject),
+        };
+        // A suspicion of a protocol changes nothing, but its cause is remembered.
+        for detector in &mut self.state.detectors {
+            detector.opinion_of_protocol(
+                pair,
+                Opinion::Suspected,
+                SuspicionReason::Silence(since),
+                self.state.now,
+            );
+        }
+    }
+
     fn declare_alive(&mut self, subject: NodeId) {
         let pair = self.pair(subject);
         self.state.log(Event::DeclaredAlive(pair));

@@ -73,22 +73,21 @@ impl<T: FullTopology> ReceiveQueues<T> {
         let extra_delay = self.extra_delay(state, node_index);
         let Some(receive_queue) = self.by_node.get_mut(&node_index) else { return };
 
-        match receive_queue.admit(arrived, state.now, count_from, extra_delay, (channel, in_flight))
-        {
-            Admission::Queued => {
-                state.log_message(channel, &in_flight, MessageStep::Queued);
-                state.report_missing(&in_flight, MissingReason::Queued);
-            }
+        let admission =
+            receive_queue.admit(arrived, state.now, count_from, extra_delay, (channel, in_flight));
+        // Even without a queue, a slow node can handle a heartbeat too late.
+        let delay = receive_queue.expected_delay(extra_delay, state.now);
+        if admission == Admission::Dropped || delay > state.properties.heartbeats.negligible_delay {
+            state.report_missing(&in_flight, MissingReason::Queued);
+        }
+
+        match admission {
+            Admission::Queued => state.log_message(channel, &in_flight, MessageStep::Queued),
             Admission::Handling(done_at) => {
-                // Even without a queue, a slow node can handle a heartbeat too late.
-                if extra_delay > Span::ZERO {
-                    state.report_missing(&in_flight, MissingReason::Queued);
-                }
                 state.schedule(done_at, ScheduledEvent::MessageHandled { node_index, generation });
             }
             Admission::Dropped => {
                 state.log_message(channel, &in_flight, MessageStep::QueueFull);
-                state.report_missing(&in_flight, MissingReason::Queued);
                 if state.is_measuring() {
                     state.counters.traffic.dropped[T::message_kind(&in_flight.message)] += 1;
                 }

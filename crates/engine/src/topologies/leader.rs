@@ -737,7 +737,7 @@ hbsim_base::table! {
         /// How long a candidate needs to store its own vote, or waits for a higher one.
         election_delay: Span = default(Span::ZERO),
         /// Whether the leader declares silent followers dead for the cluster.
-        pub(crate) evict_followers: bool = default(true),
+        pub evict_followers: bool = default(true),
         /// How much each dead node adds to the size of a heartbeat.
         entry_bytes: u32 = default(8).between(1, MAX_ENTRY_BYTES),
     }

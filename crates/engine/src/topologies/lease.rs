@@ -244,6 +244,7 @@ impl Topology for Lease {
         properties.needed_to_decide = NeededToDecide::only(1, NodeRole::Monitor);
         properties.reacts_to_opinions = true;
         properties.heartbeats.are_relayed = !self.store_watches();
+        properties.heartbeats.need_confirmation = true;
         properties.elects_leader = true;
         // In the order of their phases, the member with the earliest one would always get the
         // lease first.
@@ -290,6 +291,7 @@ impl Lease {
         member.has_declared_itself_dead =
             member.record.is_some_and(|record| record.holder == Some(me));
         if member.has_declared_itself_dead {
+            context.explain_giving_up(context.cluster().monitor(0), member.seen_at);
             context.declare_dead(me);
         }
     }

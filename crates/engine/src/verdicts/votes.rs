@@ -105,7 +105,7 @@ impl Votes {
         self.contains(pair.reversed()) && pair.observer != pair.subject
     }
 
-    /// Whether any two nodes vote against each other, which is a split brain.
+    /// Whether any two nodes vote against each other.
     #[inline]
     pub(crate) fn are_any_mutual(&self) -> bool {
         self.mutual_pairs > 0

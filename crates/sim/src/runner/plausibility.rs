@@ -25,6 +25,7 @@ pub fn is_plausible(record: &RunRecord, scenario: &Scenario) -> bool {
 
     fits_scenario
         && all_nodes_exist(outcome, cluster.nodes())
+        && outcome.crashes.is_sorted_by_key(|crash| crash.at)
         && outcome.crashes.iter().all(|crash| is_crash_in_order(crash, outcome.end))
         && outcome.wrong_opinions.iter().all(|opinion| is_plausible_opinion(opinion, outcome.end))
         && has_plausible_counts(outcome)
@@ -79,7 +80,7 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
             outcome.false_positives,
             outcome.stuck_down,
             outcome.flaps,
-            outcome.partitions,
+            outcome.split_brains,
             leadership.elections,
             leadership.unnecessary_elections,
             restarts.count,
@@ -92,7 +93,8 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
                     && known.count <= leaves
             },
         )
-        && outcome.false_positives_at_start <= outcome.false_positives
+        && outcome.false_positives_at_start.saturating_add(outcome.false_positives_from_warm_up)
+            <= outcome.false_positives
         && outcome.wrong_opinions_at_start <= outcome.wrong_opinions_total()
         && outcome.wrong_opinions_ended <= outcome.wrong_opinions_total()
         && outcome.wrong_opinions.len() as u64 <= outcome.wrong_opinions_total()

@@ -4,13 +4,16 @@
 //! Ten runs may contain fifty pauses of the monitor, but no long one. Their count of false
 //! positives is then zero, and only the settings tell that a long pause would evict every node. So
 //! these figures are generous guesses. They only widen 95 % intervals, and never change a value.
+//!
+//! For monitors and coordinators there is one cautious rule. If an incident can silence one until
+//! any timeout expires, it may evict all nodes of that observer, and delay their detection.
 
-use hbsim_engine::faults::{FaultConfig, Incidents};
+use hbsim_engine::faults::{FaultConfig, FaultTiming, Incidents};
 use hbsim_engine::metrics::PossibleBursts;
 use hbsim_engine::protocol::{Authority, NodeRole};
-use hbsim_engine::topologies::{SilentRegion, TopologyConfig};
+use hbsim_engine::topologies::DetectionModel;
 
-use super::Scenario;
+use super::{OtherTimeout, Scenario};
 
 /// TCP doubles its timeouts, so a silence can last this many times as long as its fault.
 const SILENCE_WITH_TCP: f64 = 2.0;
@@ -21,20 +24,40 @@ struct Evictions {
     fault: usize,
     /// How many nodes one occurrence can evict.
     nodes: u32,
+    /// How often it can evict each of them.
+    times: f64,
     /// How many occur in an average run.
     per_run: f64,
     /// About how long the nodes stay marked down.
     marked_down_s: f64,
+    /// If it hits an observer: by how many seconds it can delay a detection, and how often a second.
+    delay: Option<(f64, f64)>,
 }
 
 /// What one occurrence of a random fault can cause.
 pub(crate) fn possible_bursts(scenario: &Scenario) -> PossibleBursts {
     let mut bursts = PossibleBursts::default();
-    for Evictions { nodes, per_run, marked_down_s, .. } in evictions(scenario) {
+    for Evictions { nodes, times, per_run, marked_down_s, delay, .. } in evictions(scenario) {
         let nodes = f64::from(nodes);
-        bursts.false_positives.add(nodes, per_run);
-        bursts.wrong_opinions.add(nodes * f64::from(observers_per_node(scenario)), per_run);
+        bursts.false_positives.add(nodes * times, per_run);
+        bursts.wrong_opinions.add(nodes * times * f64::from(observers_per_node(scenario)), per_run);
         bursts.false_downtime_s.add(nodes * marked_down_s, per_run);
+        if let Some((delay_s, per_s)) = delay {
+            bursts.delays.add(delay_s, per_s);
+        }
+    }
+
+    let cluster = scenario.cluster();
+    for fault in &scenario.faults {
+        let FaultConfig::Replay(log) = fault else { continue };
+        for passes in log.passes(cluster) {
+            let per_run = passes.per_s * (scenario.duration - scenario.warmup).seconds();
+            let nodes = f64::from(most_evicted_by(scenario, &passes));
+            bursts.false_positives.add_log(nodes, per_run);
+            bursts.wrong_opinions.add_log(nodes * f64::from(observers_per_node(scenario)), per_run);
+            // A longer event than any in the log may exceed the timeout by as much again.
+            bursts.false_downtime_s.add_log(nodes * scenario.time_scale().timeout, per_run);
+        }
     }
     bursts
 }
@@ -49,29 +72,45 @@ pub fn worst_burst(scenario: &Scenario) -> Option<(String, u32)> {
 
 /// The evictions that each random fault can cause.
 fn evictions(scenario: &Scenario) -> Vec<Evictions> {
+    let cluster = scenario.cluster();
+    let hits_observer =
+        |incidents: &Incidents| incidents.nodes.iter().any(|nodes| nodes.end > cluster.members);
+    let measured_s = (scenario.duration - scenario.warmup).seconds();
+
     let mut evictions = Vec::new();
     for (position, fault) in scenario.faults.iter().enumerate() {
-        if fault.stops_nodes() && !declares_silent_regions_dead(scenario) {
-            continue;
-        }
-        let mut all_incidents = Incidents::of(fault, scenario.cluster(), scenario.duration);
-        if fault.stops_nodes() {
-            // A crash only evicts living nodes if it makes their region silent.
-            all_incidents.retain(|incidents| {
-                scenario.cluster().count_in(&incidents.nodes, NodeRole::Coordinator) > 0
-            });
-        }
+        let mut all_incidents = Incidents::of(fault, cluster, scenario.duration);
+        all_incidents.retain(|incidents| {
+            if hits_observer(incidents) {
+                incidents.is_random || fault.timing().is_some_and(FaultTiming::moves)
+            } else {
+                incidents.is_random && !fault.stops_nodes()
+            }
+        });
         if all_incidents.is_empty() || scenario.has_no_effect(fault) {
             continue;
         }
 
         let scale = scenario.time_scale();
-        let harmless_s = harmless_seconds(scenario, fault, scale.timeout, scale.gap);
-        let measured_s = (scenario.duration - scenario.warmup).seconds();
+        let harmless_to_member_s = harmless_seconds(scenario, fault, scale.timeout, scale.gap);
+        let harmless_to_observer_s =
+            harmless_to_member_s.min(seconds_to_other_timeout(scenario, fault, scale.gap));
+        let round_trip_s = scenario.usual_round_trip().seconds();
         for incidents in all_incidents {
-            let long_incidents =
-                incidents.per_s * measured_s * incidents.share_longer_than(harmless_s);
-            if long_incidents == 0.0 {
+            let harmless_s = if hits_observer(&incidents) {
+                harmless_to_observer_s
+            } else {
+                harmless_to_member_s
+            };
+            let harmless_s = (harmless_s - incidents.aftermath_s).max(0.0);
+            let long_per_s = incidents.per_s * incidents.share_longer_than(harmless_s);
+
+            // A message that is later than a timeout is as good as lost.
+            let added_s = (incidents.latency_factor - 1.0) * round_trip_s
+                + 2.0 * incidents.added_latency.seconds();
+            let is_too_late = added_s > 0.0 && round_trip_s + added_s > harmless_to_observer_s;
+            let loss = if is_too_late { 1.0 } else { incidents.loss };
+            if long_per_s == 0.0 || loss == 0.0 {
                 continue;
             }
 
@@ -80,22 +119,40 @@ fn evictions(scenario: &Scenario) -> Vec<Evictions> {
             // incident of 7 s has 1 + 4 such beginnings, each with a chance of 0.1³.
             let excess_s = incidents.mean_excess(harmless_s, scenario.duration);
             let losses_needed = (harmless_s / scale.gap).ceil().max(1.0);
-            let all_lost = libm::pow(incidents.loss, losses_needed);
-            let chance = (all_lost * (1.0 + excess_s / scale.gap)).min(1.0);
+            let all_lost = libm::pow(loss, losses_needed);
+            let series = all_lost * (1.0 + excess_s / scale.gap);
+            let per_s = long_per_s * series.min(1.0);
+
+            // Afterwards, the observer may start its timeouts again.
+            let delay_s = harmless_s + excess_s + incidents.aftermath_s + scale.longest_timeout;
             evictions.push(Evictions {
                 fault: position,
                 nodes: most_evicted_by(scenario, &incidents),
-                per_run: long_incidents * chance,
+                // A heartbeat must arrive between two evictions of a node.
+                times: (series * (1.0 - loss)).max(1.0),
+                per_run: per_s * measured_s,
                 marked_down_s: excess_s + scale.recovery,
+                delay: hits_observer(&incidents).then_some((delay_s, per_s)),
             });
         }
     }
     evictions
 }
 
-fn declares_silent_regions_dead(scenario: &Scenario) -> bool {
-    let TopologyConfig::Hierarchical(hierarchy) = &scenario.topology else { return false };
-    hierarchy.silent_region == SilentRegion::Dead
+/// The length from which a fault can let a timeout expire that is not the detector's.
+fn seconds_to_other_timeout(scenario: &Scenario, fault: &FaultConfig, gap: f64) -> f64 {
+    let lengths = scenario.other_timeouts().into_iter().map(|(timeout, length)| match timeout {
+        // These count from the last message that has arrived, and not from the fault.
+        OtherTimeout::Takeover | OtherTimeout::Region => {
+            let gap = match scenario.topology_model().detection {
+                DetectionModel::Reports { interval, .. } => interval.seconds().max(gap),
+                _ => gap,
+            };
+            harmless_seconds(scenario, fault, length.seconds(), gap)
+        }
+        _ => length.seconds(),
+    });
+    lengths.fold(f64::INFINITY, f64::min)
 }
 
 /// The length up to which a fault evicts nobody, even if the last heartbeat is as old as it can be.

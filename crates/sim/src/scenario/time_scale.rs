@@ -1,11 +1,11 @@
 //! The times that the settings of a scenario state, in seconds.
 //!
-//! They say how long an experiment must be, and where a search begins. No result is calculated from
-//! them: a protocol can have further timeouts, and only the engine knows which one expires first.
+//! They say how long an experiment must be, where a search begins, and what counts as long. No time
+//! in a result is calculated from them, because only the engine knows which timeout expires first.
 
 use hbsim_base::units::{MinMax, Span};
 use hbsim_engine::monitoring::{HeartbeatTimestamp, VerdictPolicy};
-use hbsim_engine::topologies::{DetectionModel, IntervalMode, WaitsFor};
+use hbsim_engine::topologies::{DetectionModel, IntervalMode, TopologyConfig, WaitsFor};
 
 use super::Scenario;
 
@@ -137,17 +137,29 @@ pub(super) fn time_scale(scenario: &Scenario) -> TimeScale {
 /// The time until the detector has learned, a rate limit on verdicts has settled, and every
 /// observer has heard from every node.
 fn seconds_to_settle(scenario: &Scenario, policy: VerdictPolicy, gap: f64) -> f64 {
-    let detector = scenario.detector.kind.implementation();
-    let learning = if detector.learns() {
-        detector.time_to_learn(Span::from_seconds(gap)).seconds()
-    } else {
-        0.0
-    };
-    let verdict_rate = policy.limit.and_then(|limit| limit.steady_rate);
-    let one_refill =
-        verdict_rate.map_or(0.0, |rate| f64::from(rate.burst) * rate.interval().seconds());
+    let learning = time_to_learn(scenario).seconds();
+    let one_refill = time_to_refill(policy).seconds();
     let all_refills = (REFILLS_IN_WARMUP * one_refill).min(MOST_HEARTBEATS_TO_SETTLE * gap);
     learning.max(all_refills).max(WARMUP_HEARTBEATS * gap)
+}
+
+/// Before this time of a run, verdicts are rarer or more frequent than in the long term.
+pub(super) fn time_to_settle(scenario: &Scenario) -> Span {
+    let first_verdict = Span::from_seconds(time_scale(scenario).timeout);
+    let refill = scenario.verdict.policy.map_or(Span::ZERO, time_to_refill);
+    first_verdict.max(time_to_learn(scenario)).max(refill)
+}
+
+/// How long a rate limit on verdicts needs to allow a whole burst again.
+fn time_to_refill(policy: VerdictPolicy) -> Span {
+    let rate = policy.limit.and_then(|limit| limit.steady_rate);
+    rate.map_or(Span::ZERO, |rate| rate.interval().times(rate.burst.into()))
+}
+
+fn time_to_learn(scenario: &Scenario) -> Span {
+    let detector = scenario.detector.kind.implementation();
+    let (gap, _) = gaps(scenario);
+    if detector.learns() { detector.time_to_learn(Span::from_seconds(gap)) } else { Span::ZERO }
 }
 
 /// The timeout that the settings state.
@@ -159,8 +171,34 @@ pub(super) fn timeout(scenario: &Scenario) -> Timeout {
     match detector.timeout() {
         Some(timeout) => Timeout::Fixed(timeout),
         None if detector.learns() => Timeout::Learned,
-        None => Timeout::Fixed(Span::from_seconds(time_scale(scenario).timeout)),
+        None => {
+            let confirmation =
+                scenario.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
+            Timeout::Fixed(Span::from_seconds(
+                time_scale(scenario).timeout - confirmation.seconds(),
+            ))
+        }
     }
+}
+
+/// The time that the settings allow for a detection. News that members pass on needs time, too.
+pub(super) fn time_to_detect(scenario: &Scenario) -> Span {
+    let scale = time_scale(scenario);
+    let properties = scenario.topology_properties();
+    // A leader can wait longer for its followers than they wait for it.
+    let of_detector = match scenario.detector_silence() {
+        Some(silence) if !scenario.detector.is_disabled() => silence.max,
+        _ => Span::ZERO,
+    };
+    let timeout = Span::from_seconds(scale.longest_timeout).max(of_detector);
+    if properties.heartbeats.are_relayed {
+        return timeout + properties.time_to_spread(scenario.cluster());
+    }
+    let wait_for_report = match scenario.topology_model().detection {
+        DetectionModel::Reports { interval, waits_for_next: true } => interval,
+        _ => Span::ZERO,
+    };
+    timeout + Span::from_seconds(scale.gap) + wait_for_report
 }
 
 /// The timeout that the topology sets; `None` if it leaves that to the detector.
@@ -208,4 +246,28 @@ fn gaps(scenario: &Scenario) -> (f64, f64) {
         WaitsFor::ReplyTimeout(timeout) => (gap + timeout.seconds(), gap + timeout.seconds()),
         WaitsFor::Nothing | WaitsFor::Unknown => (gap, gap),
     }
+}
+
+/// After a heartbeat that fails, the next one is sent and arrives within this time.
+pub(super) fn longest_gap_after_failure(scenario: &Scenario) -> Span {
+    let topology = scenario.topology_model();
+    // The gap is unknown if a failure can make the sender wait, connect again, or step down.
+    if matches!(scenario.topology, TopologyConfig::Lease(_) | TopologyConfig::Swim(_))
+        || topology.has_irregular_probes
+        || topology.announced_interval.is_some()
+        || scenario.network.connections().gives_up_on_late_reply
+    {
+        return Span::LONGEST;
+    }
+
+    let (_, mean_gap) = gaps(scenario);
+    let MinMax { min, max } = topology.heartbeat_schedule.interval_range();
+    Span::from_seconds(mean_gap) + (max - min) + scenario.usual_round_trip()
+}
+
+/// A wait that is far too short for a heartbeat or a probe to be missed.
+pub(super) fn negligible_delay(scenario: &Scenario) -> Span {
+    const FAR_SHORTER: f64 = 0.1;
+    let timing = scenario.heartbeat_timing();
+    timing.interval.min(timing.probe_timeout.unwrap_or(Span::LONGEST)).fraction(FAR_SHORTER)
 }

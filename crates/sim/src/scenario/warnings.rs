@@ -1,7 +1,7 @@
 //! Warnings about settings that are valid but probably not intended.
 //!
-//! [`warnings`] returns all of them. Two subsets are also needed on their own: the [`notes`] about
-//! settings without effect, and the [`timeout_warnings`]. [`Scenario`] has a method for each.
+//! A simulation only comes with the [`warnings`] that it cannot show itself. [`predictions`] of what
+//! will go wrong are for `check`, which simulates nothing.
 
 use hbsim_base::units::Span;
 use hbsim_engine::detectors::SilenceStart;
@@ -13,11 +13,17 @@ use hbsim_engine::topologies::TopologyConfig;
 use super::Scenario;
 use super::unused_links::unused_link_warnings;
 
-/// All warnings, in the order in which they are shown.
+/// Settings without effect, and the broken rules of a preset.
 pub(super) fn warnings(scenario: &Scenario) -> Vec<String> {
-    let mut warnings = [notes(scenario), scenario.traps(), timeout_warnings(scenario)].concat();
+    let mut warnings = [notes(scenario), scenario.traps()].concat();
     warnings.extend(scenario.notes_on_ignored_settings());
+    warnings.extend(scenario.left_out_text());
+    warnings
+}
 
+/// What the runs will probably show, although the user does not expect it.
+pub(super) fn predictions(scenario: &Scenario) -> Vec<String> {
+    let mut warnings = timeout_warnings(scenario);
     if let Some(silence) = scenario.detector_silence()
         && !scenario.detector.is_disabled()
         && silence.min >= scenario.duration
@@ -42,18 +48,13 @@ pub(super) fn warnings(scenario: &Scenario) -> Vec<String> {
         ));
     }
 
-    if scenario.stall_noticed_after().is_none()
-        && scenario.clients.is_none()
-        && scenario.own_faults().iter().any(|fault| matches!(fault, FaultConfig::Hang(_)))
-    {
+    if scenario.faults.iter().any(|fault| never_heals_after(scenario, fault)) {
         warnings.push(
-            "a hang is never detected here, because the rest of the process keeps sending \
-             heartbeats; to change that, write cluster.heartbeats_by = \"application\""
+            "after a partition that is longer than `gossip_to_dead`, SWIM can stay split for \
+             good; to heal as Serf does, write reconnect_interval = \"30s\" in [topology]"
                 .to_owned(),
         );
     }
-
-    warnings.extend(scenario.left_out_text());
     if scenario.faults.is_empty() {
         warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
     }
@@ -167,10 +168,7 @@ fn keys_without_effect(scenario: &Scenario) -> Vec<String> {
         );
     }
 
-    let mut timings = scenario
-        .faults
-        .iter()
-        .filter_map(|fault| fault.failure_timing().or(fault.disturbance_timing()));
+    let mut timings = scenario.faults.iter().filter_map(|fault| fault.timing());
     if timings.any(|timing| timing.is_staggered() && timing.latest_start() > scenario.duration) {
         warnings.push(
             "the run ends before a fault has gone through all its nodes: write a shorter \
@@ -283,18 +281,18 @@ fn fault_warning(scenario: &Scenario, fault: &FaultConfig) -> Option<String> {
     let stalls_go_unnoticed =
         scenario.stall_noticed_after().is_none() && scenario.clients.is_none();
     let can_overload = scenario.clients.is_some_and(|clients| clients.capacity.is_some());
+    let stalls_application = match fault {
+        FaultConfig::Pause(pause) => pause.keeps_heartbeats(),
+        _ => matches!(fault, FaultConfig::Hang(_)),
+    };
     let warning = match fault {
-        FaultConfig::Pause(pause) if pause.keeps_heartbeats() && stalls_go_unnoticed => {
-            "a pause of the application has no effect here, because the rest of the \
-             process keeps sending heartbeats; to change that, write \
+        _ if stalls_application && stalls_go_unnoticed => {
+            "an application that hangs or pauses has no effect on the heartbeats, because the rest \
+             of the process sends them; to change that, write \
              cluster.heartbeats_by = \"application\""
         }
         FaultConfig::Surge(_) if !can_overload => {
             "a surge overloads no node, unless [clients] has a rate, a capacity and a backlog"
-        }
-        FaultConfig::Partition(_) if never_heals_after(scenario, fault) => {
-            "after a partition that is longer than `gossip_to_dead`, SWIM can stay split for \
-             good; to heal as Serf does, write reconnect_interval = \"30s\" in [topology]"
         }
         FaultConfig::Partition(partition) => return ungrouped_warning(scenario, partition),
         _ => return None,
@@ -337,11 +335,12 @@ fn ungrouped_warning(scenario: &Scenario, partition: &Partition) -> Option<Strin
 
 /// Whether a partition usually lasts so long that the members of SWIM have stopped contacting the
 /// other side by the time it ends.
-fn never_heals_after(scenario: &Scenario, partition: &FaultConfig) -> bool {
+fn never_heals_after(scenario: &Scenario, fault: &FaultConfig) -> bool {
     let TopologyConfig::Swim(swim) = &scenario.topology else { return false };
     let Some(limit) = swim.last_contact_with_dead() else { return false };
-    let lengths = partition.disturbance_timing().and_then(FaultTiming::duration);
-    lengths.is_some_and(|lengths| lengths.quantile(0.5) > limit.seconds())
+    let lengths = fault.disturbance_timing().and_then(FaultTiming::duration);
+    matches!(fault, FaultConfig::Partition(_))
+        && lengths.is_some_and(|lengths| lengths.quantile(0.5) > limit.seconds())
 }
 
 #[cfg(test)]
@@ -362,7 +361,9 @@ mod tests {
              detector = {{ kind = 'misses' }}\n[[faults]]\nat = '1m'\n{fault}"
         );
         let document = Document::parse("test", &text).expect("it is TOML");
-        Scenario::read(&document, Path::new("")).unwrap_or_else(|page| panic!("{page}")).warnings()
+        Scenario::read(&document, Path::new(""))
+            .unwrap_or_else(|page| panic!("{page}"))
+            .warnings_with_predictions()
     }
 
     #[test]
@@ -505,7 +506,8 @@ mod tests {
         let text = "cluster.nodes = 3\n\
             topology = { kind = 'lease', interval = '2s', renew_deadline = '20s' }\n\
             detector = { kind = 'timeout', timeout = '15s', at_deadline = 'late' }";
-        let warnings = Scenario::from_toml(text).expect("it is valid").warnings().concat();
+        let warnings =
+            Scenario::from_toml(text).expect("it is valid").warnings_with_predictions().concat();
         assert!(warnings.contains("its lease expires after 15s:"), "{warnings}");
     }
 

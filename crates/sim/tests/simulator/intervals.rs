@@ -2,13 +2,15 @@
 //!
 //! The truth is the mean of very many runs. These runs are then cut into small experiments.
 
-use hbsim_base::statistics::Interval;
+use hbsim_base::statistics::{Bounds, Interval};
+use hbsim_base::units::Span;
 use hbsim_engine::control::RunControl;
 use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
 use hbsim_engine::simulation::RunDetails;
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::simulate;
 use hbsim_sim::single_run::run_together;
+use hbsim_test_support::runs::all_runs;
 
 /// A share of 95 % is below this in one of a hundred tests with 500 experiments.
 const LOWEST_COVERAGE: f64 = 0.92;
@@ -67,6 +69,8 @@ fn intervals_contain_the_truth_whether_false_positives_come_singly_or_in_bursts(
         "faults = [{ kind = 'degrade', nodes = 'all', loss = 0.5, mtbf = '20m', for = '30s' }]";
     let lost_coordinators =
         "faults = [{ kind = 'crash', nodes = 'coordinators', mtbf = '1h', for = '1m' }]";
+    let spikes = "faults = [{ kind = 'degrade', nodes = 'm0', added_latency = '600ms', \
+        mtbf = '1m', for = { kind = 'log-normal', median = '1s', p99 = '12s' } }]";
     let mut failures = Vec::new();
     for (source, topology, world) in [
         ("packet loss", CENTRAL, "network.loss = 0.05"),
@@ -83,6 +87,8 @@ fn intervals_contain_the_truth_whether_false_positives_come_singly_or_in_bursts(
             &format!("verdict.probation = '10s'\n{}", pauses_of("m0")),
         ),
         ("random partitions", CENTRAL, partitions),
+        ("pauses of the global monitor", SILENT_REGIONS_ARE_DEAD, &pauses_of("g0")),
+        ("latency spikes of a prober", "topology = { kind = 'pull', interval = '5s' }", spikes),
     ] {
         let scenario = scenario(topology, world);
         let mut records = Vec::new();
@@ -121,4 +127,42 @@ fn only_a_random_fault_that_is_long_enough_raises_the_upper_limit_of_zero() {
     // It evicts all 20 nodes, in one of 288 runs.
     let rare = limit("mtbf = '1d', for = '20s'");
     assert!((rare - SINGLY - 20.0 / 288.0).abs() < 0.001, "{rare}");
+}
+
+#[test]
+fn the_detection_time_allows_for_a_restart_of_the_monitor_that_no_crash_has_met() {
+    let faults = "faults = [
+        { kind = 'crash', nodes = 'random:3', at = { between = ['30s', '2m'] } },
+        { kind = 'crash', nodes = 'm0', mtbf = '15m', for = '1m' }]";
+    let records =
+        all_runs(&Scenario { replications: 10 * EXPERIMENTS as u32, ..scenario(CENTRAL, faults) });
+    for metric in [Metric::DetectedMean, Metric::DetectionP90] {
+        assert!(coverage(&records, metric, 10) >= LOWEST_COVERAGE, "{metric:?}");
+    }
+}
+
+/// One event in 15 minutes supports 2.4 to 535 a day, and none supports up to 288.
+#[test]
+fn replaying_a_log_adds_no_evidence() {
+    for (event, expected) in [
+        ("kind = 'pause', for = '20s'", [2.43, 535.0]),
+        ("kind = 'outage', for = '20s'", [2.43, 535.0]),
+        ("kind = 'latency', latency = '20s', for = '30s'", [2.43, 535.0]),
+        ("kind = 'pause', for = '1s'", [0.0, 288.0]),
+    ] {
+        let log = format!(
+            "faults = [{{ kind = 'replay', nodes = 'each', period = '15m', \
+             events = [{{ at = '1m', {event} }}] }}]"
+        );
+        for hours in [1, 10] {
+            let duration = Span::from_secs(3600 * hours);
+            let results =
+                simulate(&Scenario { duration, replications: 10, ..scenario(CENTRAL, &log) });
+            let Bounds { low, high, .. } =
+                results.expect("it runs").get(Metric::FalsePositivesPerNodeDay).into();
+            for (found, expected) in [low, high].into_iter().zip(expected) {
+                assert!((found - expected).abs() <= 0.05 * expected, "{event}: {low} to {high}");
+            }
+        }
+    }
 }

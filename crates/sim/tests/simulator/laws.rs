@@ -5,8 +5,9 @@
 //! more faults, packet loss and latency. Where a protocol breaks a law by design, that is a
 //! condition of the law, and stands in this file.
 //!
-//! `overlaps` and `verdicts` have cases that once went wrong, many of which break no law.
+//! The other modules have cases that once went wrong, many of which break no law.
 
+mod conclusions;
 mod overlaps;
 mod pairs;
 mod verdicts;

@@ -50,12 +50,24 @@ fn a_restarted_node_is_marked_down_until_it_is_trusted() {
     assert_eq!(outcome.wrong_opinions_total(), 0, "the verdict was correct");
 }
 
+fn cut_off() -> SilenceEvidence {
+    SilenceEvidence { cause: Some(Cause::Partition), ..evidence(Some(1)) }
+}
+
+#[test]
+fn without_a_partition_there_is_no_split_brain() {
+    let mut run = Run::of_peers();
+    run.consider_dead(peers(0, 1), 10, &evidence(Some(1)));
+    run.consider_dead(peers(1, 0), 10, &evidence(Some(1)));
+    assert_eq!(run.finish(40).split_brain_nanos, Some(0));
+}
+
 /// Two living nodes have marked each other down.
 #[test]
 fn a_split_brain_lasts_while_two_nodes_mark_each_other_down() {
     type History = fn(&mut Run);
     let declare = |run: &mut Run, observer, subject, second| {
-        run.consider_dead(peers(observer, subject), second, &evidence(Some(1)));
+        run.consider_dead(peers(observer, subject), second, &cut_off());
     };
     for (history, seconds) in [
         ((|_| ()) as History, 40 - 12),
@@ -67,16 +79,16 @@ fn a_split_brain_lasts_while_two_nodes_mark_each_other_down() {
             |run| {
                 run.crash(N0, 20); // It restarts without its opinions.
                 run.restart(N0, 25);
-                run.consider_dead(peers(0, 1), 30, &evidence(None));
+                run.consider_dead(peers(0, 1), 30, &cut_off());
                 run.crash(NodeId(1), 37);
             },
             20 - 12 + 37 - 30,
         ),
         (
             |run| {
-                run.consider_dead(peers(2, 0), 15, &evidence(Some(1)));
+                run.consider_dead(peers(2, 0), 15, &cut_off());
                 // The time with a second pair counts once.
-                run.consider_dead(peers(0, 2), 16, &evidence(Some(1)));
+                run.consider_dead(peers(0, 2), 16, &cut_off());
                 run.trust(peers(0, 1), 20);
                 run.trust(peers(0, 2), 22);
             },
@@ -98,10 +110,11 @@ fn opinions_without_authority_cause_no_split_brain() {
     let properties = Properties { authority, relays_opinions: true, ..Properties::default() };
     let run_from = |count_from| Run::new(Cluster::of_peers(3), &properties, count_from);
     let mut run = run_from(0);
-    run.consider_dead(peers(0, 1), 10, &evidence(Some(1)));
-    run.consider_dead(peers(1, 0), 10, &evidence(Some(1)));
+    run.consider_dead(peers(0, 1), 10, &cut_off());
+    run.consider_dead(peers(1, 0), 10, &cut_off());
     assert_eq!(run.finish(40).split_brain_nanos, Some(0));
     let mut run = run_from(20);
+    run.consider_dead(peers(0, 1), 10, &cut_off());
     run.declare_dead(peers(0, 1), 10);
     run.declare_dead(peers(1, 0), 12);
     run.declare_alive(peers(1, 0), 23);

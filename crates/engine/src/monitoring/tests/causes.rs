@@ -1,5 +1,5 @@
 //! Checks the cause of wrong opinions for sequences of events in which the cause is known. The
-//! timeout is ten seconds.
+//! timeout is ten seconds, and so is the interval, so all events concern the same heartbeat.
 
 use std::sync::Arc;
 
@@ -60,6 +60,8 @@ enum CauseTestEvent {
     Dropped(u32, u32, MissingReason, u64),
     /// A node is paused when it should act.
     NodePaused(u32, u64),
+    /// The same, but the pause is over at once.
+    BrieflyPaused(u32, u64),
     /// A node is isolated until this time.
     NodeIsolated(u32, u64),
     /// The subject crashes and restarts immediately.
@@ -69,7 +71,8 @@ enum CauseTestEvent {
 }
 
 use CauseTestEvent::{
-    DeadlineChecked, Dropped, HeartbeatReceived, NodeIsolated, NodePaused, SubjectRestarted,
+    BrieflyPaused, DeadlineChecked, Dropped, HeartbeatReceived, NodeIsolated, NodePaused,
+    SubjectRestarted,
 };
 use MissingReason::{Blocked, Lost, Queued, ReceiverPaused};
 
@@ -102,6 +105,7 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
     let properties = Properties {
         watches: Watches::group(0..3, 0..3),
         heartbeats: Heartbeats {
+            interval: Span::from_secs(10),
             are_replies: matches!(protocol, Pull | Probe),
             are_relayed: matches!(protocol, Gossip | Probe),
             ..Heartbeats::default()
@@ -112,6 +116,11 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
     let mut checks: Vec<Time> = detector.watch(PAIR, Time::ZERO).into_iter().collect();
 
     for event in events {
+        if let NodePaused(node, second) | Dropped(_, node, ReceiverPaused, second) = *event {
+            let pauses = &mut detector.observers.consequences.scorer.causes.pauses;
+            pauses.begin(NodeId(node), at(second));
+            pauses.end(NodeId(node), at(second + 1));
+        }
         match *event {
             HeartbeatReceived(sent, now) => {
                 checks.extend(detector.heartbeat_received(PAIR, 0, at(sent), at(sent), at(now)))
@@ -132,10 +141,10 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
                     direction: BlockedDirection::Both,
                 });
                 let mut partitions = detector.observers.facts.partitions.borrow_mut();
-                partitions.start(FaultId(1), &partition, cluster, Some(NodeId(node)));
+                partitions.start(FaultId(1), &partition, cluster, Some(NodeId(node)), Time::ZERO);
                 partitions.end(FaultId(1), at(until));
             }
-            NodePaused(node, due) => {
+            NodePaused(node, due) | BrieflyPaused(node, due) => {
                 evidence::action_delayed(&mut detector, NodeIndex(node), at(due))
             }
             SubjectRestarted(now) => restart(&mut detector, NodeId(SUBJECT), at(now), at(now)),
@@ -243,13 +252,14 @@ fn irrelevant_events_are_no_cause() {
 }
 
 #[test]
-fn an_observer_pause_is_no_cause_after_a_later_poll_failed() {
-    let paused = [HEARD_AT_5, NodePaused(OBSERVER, 6)];
+fn a_brief_pause_is_no_cause_if_the_delayed_poll_then_fails() {
+    let paused = [HEARD_AT_5, BrieflyPaused(OBSERVER, 6)];
     for (protocol, dropped, cause) in [
         (Pull, Dropped(OBSERVER, SUBJECT, Lost, 8), Cause::Loss),
         (Pull, Dropped(SUBJECT, OBSERVER, Queued, 8), Cause::Overload),
-        (Probe, Dropped(OTHER, OBSERVER, Lost, 8), Cause::Loss),
-        (Pull, Dropped(OBSERVER, SUBJECT, Lost, 6), Cause::ObserverPause), // Not after the pause.
+        (Probe, Dropped(SUBJECT, OBSERVER, Lost, 8), Cause::Loss),
+        (Probe, Dropped(OTHER, OBSERVER, Lost, 8), Cause::ObserverPause),
+        (Pull, Dropped(OBSERVER, SUBJECT, Lost, 6), Cause::Loss),
         (Pull, Dropped(SUBJECT, OBSERVER, ReceiverPaused, 8), Cause::ObserverPause),
     ] {
         assert_eq!(
@@ -261,13 +271,11 @@ fn an_observer_pause_is_no_cause_after_a_later_poll_failed() {
 }
 
 #[test]
-fn messages_sent_before_a_restart_are_no_cause() {
-    for earlier in [Dropped(SUBJECT, OBSERVER, Lost, 6), NodePaused(SUBJECT, 6)] {
-        assert_eq!(
-            wrong_opinion(Push, &[HEARD_AT_5, earlier, SubjectRestarted(7)]).cause,
-            Cause::StartUp,
-            "{earlier:?}"
-        );
+fn a_restart_that_takes_no_time_hides_no_cause() {
+    for (earlier, cause) in
+        [(Dropped(SUBJECT, OBSERVER, Lost, 6), Cause::Loss), (NodePaused(SUBJECT, 6), Cause::Pause)]
+    {
+        assert_eq!(wrong_opinion(Push, &[HEARD_AT_5, earlier, SubjectRestarted(7)]).cause, cause);
     }
     let events = [HEARD_AT_5, SubjectRestarted(7), Dropped(SUBJECT, OBSERVER, Lost, 7)];
     assert_eq!(wrong_opinion(Push, &events).cause, Cause::Loss);
@@ -288,14 +296,7 @@ fn missing_messages_are_counted_since_the_last_heartbeat() {
         NodePaused(SUBJECT, 13),
     ];
     let wrong_opinion = wrong_opinion(Push, &events);
-    let missing = MissingCounts {
-        lost: 2,
-        blocked: 1,
-        queued: 1,
-        receiver_paused: 1,
-        not_sent: 3,
-        observer_paused: true,
-    };
+    let missing = MissingCounts { lost: 2, blocked: 1, queued: 1, receiver_paused: 1, not_sent: 3 };
     assert_eq!((wrong_opinion.missing, wrong_opinion.missing.waiting()), (missing, 2));
     assert_eq!((wrong_opinion.last_heartbeat, wrong_opinion.late), (Some(at(5)), None));
 }
@@ -330,7 +331,11 @@ fn decisions_of_the_protocol_have_causes_too() {
     ] {
         let policy = policy_with(TenSeconds);
         let properties = Properties {
-            heartbeats: Heartbeats { are_relayed: true, ..Heartbeats::default() },
+            heartbeats: Heartbeats {
+                are_relayed: true,
+                interval: Span::from_secs(10),
+                ..Heartbeats::default()
+            },
             ..Properties::default()
         };
         let mut detector = failure_detector(&policy, &properties, 1, 1);
@@ -376,8 +381,12 @@ fn counts_by_cause_sum_to_the_total() {
         assert_eq!(outcome.wrong_opinions_by_cause, by_cause);
         assert_eq!(outcome.wrong_opinions_total(), outcome.wrong_opinions.len() as u64);
         assert!(outcome.wrong_opinions.iter().all(|wrong_opinion| {
-            wrong_opinion.missing.cause().is_none_or(|cause| cause == wrong_opinion.cause)
-                && (wrong_opinion.last_heartbeat.is_some() || wrong_opinion.cause != Cause::Latency)
+            match wrong_opinion.cause {
+                Cause::Latency => wrong_opinion.last_heartbeat.is_some(),
+                Cause::Loss => wrong_opinion.missing.lost > 0,
+                Cause::Partition => wrong_opinion.missing.blocked > 0,
+                _ => true,
+            }
         }));
     }
 }
@@ -389,8 +398,11 @@ fn messages_missing_on_a_silent_channel_are_a_cause() {
     for (required_channels, received_until, cause) in [(2, 20, Cause::Loss), (1, 9, Cause::Latency)]
     {
         let policy = policy_with(TenSeconds);
-        let properties =
-            Properties { watches: Watches::group(0..3, 0..3), ..Properties::default() };
+        let properties = Properties {
+            watches: Watches::group(0..3, 0..3),
+            heartbeats: Heartbeats { interval: Span::from_secs(10), ..Heartbeats::default() },
+            ..Properties::default()
+        };
         let mut detector = failure_detector(&policy, &properties, 2, required_channels);
         let mut check = detector.watch(PAIR, Time::ZERO);
 

@@ -231,7 +231,7 @@ impl HeartbeatSchedule {
     }
 
     /// The minimum and the maximum of [`HeartbeatSchedule::draw_interval`].
-    pub(crate) fn interval_range(&self) -> MinMax<Span> {
+    pub fn interval_range(&self) -> MinMax<Span> {
         let MinMax { min, max } = self.jitter.unwrap_or_default();
         MinMax { min: self.interval.scaled(1.0 + min), max: self.interval.scaled(1.0 + max) }
     }

@@ -104,7 +104,7 @@ const CASES: [Case; 11] = [
         ]),
     },
     Case {
-        name: "a partition counts more than packet loss and pauses",
+        name: "a partition counts less than a pause that keeps away more heartbeats",
         scenario: r#"
             detector = { kind = "timeout", timeout = "4500ms" }
             [[faults]]
@@ -125,7 +125,7 @@ const CASES: [Case; 11] = [
             for = "3s""#,
         // Lost at 10 s, blocked at 11 s, not sent at 12 s and 13 s. The delayed heartbeat arrives
         // at 14.5 s.
-        wrong_opinions: Rows(&["m0 n0 13.501000001 14.501 corrected partition 9 1 1 0 2 -"]),
+        wrong_opinions: Rows(&["m0 n0 13.501000001 14.501 corrected pause 9 1 1 0 2 -"]),
     },
 ];
 

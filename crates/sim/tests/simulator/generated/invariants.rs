@@ -80,7 +80,11 @@ fn assert_causes_sum_to_totals(run: &RunRecord) {
             Cause::ReportedByOther => opinion.missing == MissingCounts::default(),
             // Some of its messages are always missing, so only serious faults count.
             _ if run.possible.opinions_without_causes => true,
-            cause => opinion.missing.cause().is_none_or(|missing| missing == cause),
+            Cause::Partition => opinion.missing.blocked > 0,
+            Cause::Pause => opinion.missing.not_sent > 0,
+            Cause::Overload => opinion.missing.queued > 0,
+            Cause::Loss => opinion.missing.lost > 0,
+            Cause::ObserverPause | Cause::StartUp | Cause::Latency => true,
         };
         assert!(is_explained, "{opinion:?}");
         assert!(

@@ -132,6 +132,7 @@ struct Node {
     marked_down_since: Option<Time>,
     marked_up_at: Option<Time>,
     falsely_down_since: Option<Time>,
+    has_lived_since_event: bool,
     /// The start of its last false positive, and the position of that in the durations.
     false_positive: Option<(Time, usize)>,
     /// When it was last marked down, unless a majority only flickered then.
@@ -404,14 +405,20 @@ impl Judge {
         }
     }
 
-    /// A false positive from the warm-up counts if it is never corrected.
     fn cut_off_false_downtime(&mut self, node: NodeId) {
-        let since = self.node(node).falsely_down_since.take();
-        if since.is_some_and(|since| since < self.end_of_warmup) && self.now > self.end_of_warmup {
+        self.count_if_from_warm_up(node);
+        self.node(node).false_positive = None;
+        self.node(node).has_lived_since_event = false;
+    }
+
+    /// A false positive from the warm-up counts if it lasts beyond it.
+    fn count_if_from_warm_up(&mut self, node: NodeId) {
+        let Some(since) = self.node(node).falsely_down_since.take() else { return };
+        if since < self.end_of_warmup && self.now > self.end_of_warmup {
             self.score.false_positives += 1;
+            self.node(node).false_positive = Some((since, self.score.durations.len()));
             self.score.durations.push(DurationClass::NotCorrected);
         }
-        self.node(node).false_positive = None;
     }
 
     /// How many of these nodes have a say.
@@ -460,6 +467,9 @@ impl Judge {
         if is_marked_down && !is_dead {
             self.node(subject).marked_down_since = None;
             self.node(subject).marked_up_at = Some(now);
+            if self.node(subject).has_lived_since_event {
+                self.count_if_from_warm_up(subject);
+            }
             self.node(subject).falsely_down_since = None;
             if let Some((start, position)) = self.node(subject).false_positive {
                 self.score.durations[position] = DurationClass::of(now - start);
@@ -475,6 +485,7 @@ impl Judge {
             node.falsely_down_since = is_alive.then_some(now);
             if is_new_event {
                 node.last_event = Some(now);
+                node.has_lived_since_event = is_alive;
                 if is_alive && now >= self.end_of_warmup {
                     self.score.false_positives += 1;
                     self.node(subject).false_positive = Some((now, self.score.durations.len()));

@@ -58,5 +58,5 @@ fn crashed_members_without_a_live_observer() {
 
 fn unobserved_crashes(run: &RunRecord) -> f64 {
     let crashes = run.outcome.crashes.iter();
-    crashes.filter(|crash| crash.outcome() == CrashOutcome::Unobserved).count() as f64
+    crashes.filter(|crash| run.outcome_of(crash) == CrashOutcome::Unobserved).count() as f64
 }

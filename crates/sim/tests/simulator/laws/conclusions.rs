@@ -1,0 +1,115 @@
+//! Causes, missed crashes and rates claim no more than the runs show.
+
+use hbsim_engine::metrics::Metric::*;
+
+use super::{assert_within, five_nodes};
+
+const PULL: &str = "topology={kind='pull',interval='1s'}";
+const GOSSIP: &str = "topology={kind='gossip',interval='1s'}";
+const LEASE: &str = "topology={kind='lease',interval='1s',renew_deadline='3s'}";
+
+#[test]
+fn the_cause_is_what_kept_away_most_heartbeats() {
+    let gc = "{ kind = 'pause', nodes = 'each', mtbf = '1s', for = '50ms' }";
+    let loss = "{ kind = 'degrade', nodes = 'all', loss = 0.1, at = '0s' }";
+    let queue = "{ kind = 'slow', nodes = 'everybody', added_delay = '1ms', at = '0s' }";
+    let blip = "{ kind = 'partition', isolate = 'n0', at = '68s', for = '1s' }";
+    let pause = "{ kind = 'pause', nodes = 'n0', at = '1m', for = '7s' }";
+    let long = "{ kind = 'partition', isolate = 'n0', at = '60s', for = '40s' }";
+    for (guilty, innocent, change, cause) in [
+        ("'pause', nodes = 'm0'", gc, "seed=1", FalsePositivesObserverPause),
+        ("'pause', nodes = 'm0'", gc, PULL, FalsePositivesObserverPause),
+        ("'pause', nodes = 'n0'", loss, "topology.schedule=fixed-delay", FalsePositivesPause),
+        ("'pause', nodes = 'n0'", blip, PULL, FalsePositivesPause),
+        ("'pause', nodes = 'n0'", blip, GOSSIP, FalsePositivesPause),
+        ("'degrade', nodes = 'n0', loss = 1", blip, "seed=1", FalsePositivesLoss),
+        ("'degrade', nodes = 'n0', loss = 1", blip, GOSSIP, FalsePositivesLoss),
+        ("'degrade', nodes = 'n0', loss = 1", long, "detector.timeout=100s", FalsePositivesLoss),
+        (
+            "'degrade', links = { from = 'n0', to = 'm0' }, loss = 1",
+            queue,
+            PULL,
+            FalsePositivesLoss,
+        ),
+        ("'degrade', nodes = 'n0', added_latency = '20s'", gc, "seed=1", FalsePositivesLatency),
+        ("'degrade', nodes = 'n0', added_latency = '20s'", loss, PULL, FalsePositivesLatency),
+        ("'degrade', nodes = 'n0', added_latency = '20s'", blip, GOSSIP, FalsePositivesLatency),
+        ("'partition', isolate = 'n0'", pause, "seed=1", FalsePositivesPartition),
+        ("'partition', isolate = 'n0'", loss, "network.transport=tcp", FalsePositivesPartition),
+        ("'partition', isolate = 'leader'", gc, LEASE, FalsePositivesPartition),
+        ("'partition', isolate = 'leader', direction = 'in'", gc, LEASE, FalsePositivesPartition),
+    ] {
+        let faults = format!("{{ kind = {guilty}, at = '1m', for = '2m' }}, {innocent}");
+        let results = five_nodes(&faults, &["detector.timeout=10s", change]);
+        let share = results.total(cause) / results.total(FalsePositives);
+        assert!(share >= 0.9, "{faults} with {change}: {share}");
+    }
+}
+
+#[test]
+fn a_crash_is_only_missed_if_it_lasts_long_enough_to_be_detected() {
+    for (monitor, crash, missed) in [
+        ("'crash', at = '1m', for = '2s'", "at = '1m', for = '2s'", 0.0),
+        ("'crash', at = '1m'", "at = '598s'", 0.0),
+        ("'crash', at = '1m'", "at = '2m', for = '10s'", 20.0),
+        ("'pause', at = '1m', for = '5m'", "at = '2m', for = '2s'", 0.0),
+        ("'pause', at = '1m', for = '5m'", "at = '2m', for = '1m'", 20.0),
+        ("'pause', at = '1m'", "at = '2m'", 20.0),
+    ] {
+        let faults = format!(
+            "{{ nodes = 'm0', kind = {monitor} }}, {{ kind = 'crash', nodes = 'n0', {crash} }}"
+        );
+        assert_within(&five_nodes(&faults, &[]), Undetected, missed..=missed);
+    }
+}
+
+#[test]
+fn a_rate_is_only_given_if_a_longer_run_has_the_same() {
+    for (fault, duration, rate) in [
+        ("'pause', every = '5m', for = '8s'", "10m", None),
+        ("'pause', every = '5m', for = '8s'", "11m", None),
+        ("'pause', every = '5m', for = '8s'", "15m", None),
+        ("'pause', every = '5m', for = '8s'", "601m", Some(288.0)),
+        ("'pause', at = '1m', every = '5m', for = '8s'", "10m", Some(288.0)),
+        ("'pause', mtbf = '1h'", "10m", None),
+        ("'pause', mtbf = '2m', for = '4m'", "10m", None),
+        // Some nodes are declared dead between their restart and their first heartbeat.
+        ("'crash', at = '1m', for = '4s'", "10m", None),
+        ("'crash', at = '1m', for = '1m'", "10m", Some(0.0)),
+    ] {
+        let results = five_nodes(
+            &format!("{{ nodes = 'each', kind = {fault} }}"),
+            &[&format!("duration={duration}")],
+        );
+        assert_eq!(
+            results.value(FalsePositivesPerNodeDay).map(f64::round),
+            rate,
+            "{fault}, {duration}"
+        );
+    }
+}
+
+#[test]
+fn there_is_no_rate_while_the_run_has_not_settled() {
+    let shifting = "{ kind = 'pause', nodes = 'n0', at = '1m', every = '120s', for = '3s' },
+        { kind = 'partition', isolate = 'n0', at = '10s', every = '121s', for = '3s' }";
+    let full_burst = ["network.loss=0.4", "verdict.limit={rate='1/h',burst=20}"];
+    for results in [five_nodes(shifting, &[]), five_nodes("", &full_burst)] {
+        assert_eq!(results.value(FalsePositivesPerNodeDay), None);
+    }
+}
+
+#[test]
+fn a_crash_between_two_reports_is_not_missed() {
+    let topology = "topology={kind='hierarchical',uplink={interval='30s',report='periodic'}}";
+    let results =
+        five_nodes("{ kind = 'crash', nodes = 'n0', at = '1m', for = '20s' }", &[topology]);
+    assert_within(&results, Unnoticed, 1.0..=19.0);
+    assert_within(&results, Undetected, 0.0..=0.0);
+}
+
+#[test]
+fn a_node_is_stuck_even_if_it_is_marked_up_just_before_the_end() {
+    let partition = "{ kind = 'partition', isolate = 'n0', at = '30s', for = '9m' }";
+    assert_within(&five_nodes(partition, &["warmup=1m"]), StuckDown, 20.0..=20.0);
+}
