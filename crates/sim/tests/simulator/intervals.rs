@@ -69,8 +69,10 @@ fn intervals_contain_the_truth_whether_false_positives_come_singly_or_in_bursts(
         "faults = [{ kind = 'degrade', nodes = 'all', loss = 0.5, mtbf = '20m', for = '30s' }]";
     let lost_coordinators =
         "faults = [{ kind = 'crash', nodes = 'coordinators', mtbf = '1h', for = '1m' }]";
+    // Most experiments must have some downtime, or there would be no intervals of it to check.
+    let pauses_of_global = pauses_of("g0").replace("'1m'", "'20s'");
     let spikes = "faults = [{ kind = 'degrade', nodes = 'm0', added_latency = '600ms', \
-        mtbf = '1m', for = { kind = 'log-normal', median = '1s', p99 = '12s' } }]";
+        mtbf = '20s', for = { kind = 'log-normal', median = '1s', p99 = '12s' } }]";
     let mut failures = Vec::new();
     for (source, topology, world) in [
         ("packet loss", CENTRAL, "network.loss = 0.05"),
@@ -87,7 +89,7 @@ fn intervals_contain_the_truth_whether_false_positives_come_singly_or_in_bursts(
             &format!("verdict.probation = '10s'\n{}", pauses_of("m0")),
         ),
         ("random partitions", CENTRAL, partitions),
-        ("pauses of the global monitor", SILENT_REGIONS_ARE_DEAD, &pauses_of("g0")),
+        ("pauses of the global monitor", SILENT_REGIONS_ARE_DEAD, &pauses_of_global),
         ("latency spikes of a prober", "topology = { kind = 'pull', interval = '5s' }", spikes),
     ] {
         let scenario = scenario(topology, world);
