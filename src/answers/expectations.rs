@@ -294,6 +294,11 @@ fn why_no_upper_end(metric: Metric, estimates: &Estimates) -> String {
             };
             format!("{reason}: use more replications")
         }
+        MetricFormula::DetectionTime(_, Statistic::Mean) => {
+            "a crash can be missed while its observer is away: set an expectation for a quantile, \
+             such as detection_s_p90"
+                .to_owned()
+        }
         MetricFormula::DetectionTime(..) => {
             "the longest observed time is no upper limit: set an expectation for a quantile, \
              such as detection_s_p99"

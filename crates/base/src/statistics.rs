@@ -88,7 +88,7 @@ impl From<Option<Estimate>> for Bounds {
 }
 
 /// The probability that a two-sided 95 % interval leaves out on each side.
-pub(crate) const TAIL: f64 = 0.025;
+pub const TAIL: f64 = 0.025;
 
 /// With fewer runs, the variance between them is too uncertain to correct an exact interval.
 pub const ENOUGH_RUNS: usize = 10;

@@ -5,7 +5,7 @@
 //! for one more restart at the worst moment, which delays 3 of the 30 crashes. But they allow for no
 //! more than the 67 s / 15 min = 7 % of the crashes that such restarts can delay on average.
 
-use hbsim_base::statistics::{Bounds, Estimate, Interval, PooledSamples};
+use hbsim_base::statistics::{Bounds, Estimate, Interval, PooledSamples, TAIL};
 use hbsim_base::units::Span;
 
 use super::{Metric, MetricFormula, RunRecord, Statistic};
@@ -27,6 +27,22 @@ impl PossibleDelays {
         self.longest_s = self.longest_s.max(delay_s);
         self.share += share;
         self.mean_s += share * delay_s;
+    }
+
+    /// Whether as many other runs may well contain a crash that is over before its observer is back.
+    /// One such crash would make the mean of all detection times infinite.
+    fn may_hide_a_crash(self, runs: &[RunRecord]) -> bool {
+        let usual_delay_s = self.mean_s / self.share;
+        let mut expected = 0.0;
+        for run in runs {
+            for crash in run.crashes_to_detect() {
+                let length = crash.length(run.outcome.end);
+                if length > run.possible.time_to_detect {
+                    expected += self.share * (1.0 - length.seconds() / usual_delay_s).max(0.0);
+                }
+            }
+        }
+        expected > TAIL
     }
 }
 
@@ -52,6 +68,10 @@ pub(super) fn with_one_more_delay(
             let later =
                 detection_times[observers as usize].quantile(level + share.min(delays.share));
             high = Bounds::from(later).high.clamp(high, high + delays.longest_s);
+        }
+        MetricFormula::DetectionTime(..) if delays.may_hide_a_crash(runs) => {
+            high = f64::INFINITY;
+            low *= 1.0 - share.min(delays.share);
         }
         _ => {
             high += (share * delays.longest_s).min(delays.mean_s);

@@ -143,6 +143,22 @@ fn the_detection_time_allows_for_a_restart_of_the_monitor_that_no_crash_has_met(
     }
 }
 
+#[test]
+fn the_mean_detection_time_has_no_upper_limit_if_other_runs_may_miss_a_crash() {
+    for (monitor, has_limit) in
+        [("mtbf = '3h'", false), ("mtbf = '30d'", true), ("mtbf = '3h', for = '1m'", true)]
+    {
+        let faults = format!(
+            "faults = [{{ kind = 'crash', nodes = 'n1', at = '2m' }},
+                {{ kind = 'crash', nodes = 'm0', {monitor} }}]"
+        );
+        let results = simulate(&Scenario { replications: 10, ..scenario(CENTRAL, &faults) });
+        let mean = Bounds::from(results.expect("it runs").get(Metric::DetectionMean));
+        assert!(mean.value.is_finite(), "{monitor}");
+        assert_eq!(mean.high.is_finite(), has_limit, "{monitor}");
+    }
+}
+
 /// One event in 15 minutes supports 2.4 to 535 a day, and none supports up to 288.
 #[test]
 fn replaying_a_log_adds_no_evidence() {
