@@ -14,7 +14,7 @@
 //! as much as 10 events: the interval is from 48 to 184.
 
 use super::special::inverse_regularised_gamma;
-use super::{Estimate, Interval, TAIL, mean};
+use super::{Estimate, Interval, TAIL, mean, ratio};
 
 /// Fewer runs can agree by chance, so their variance does not show how large the bursts are.
 const RUNS_TO_SEE_BURSTS: f64 = 5.0;
@@ -101,6 +101,17 @@ pub fn sum(amounts: &[f64], bursts: Bursts) -> Option<Estimate> {
     }
     let interval = runs.with_error_of_logs(Interval { low: low.max(0.0), high }, bursts, TAIL);
     Some(Estimate { value, interval: Some(interval) })
+}
+
+/// A ratio of sums whose numerators are amounts, such as failed requests. Its interval allows for how
+/// few incidents a log contains.
+pub fn share(parts: &[(f64, f64)], bursts: Bursts) -> Option<Estimate> {
+    let estimate = ratio(parts)?;
+    let runs = Runs::of(parts)?;
+    let of_total = estimate.scaled(runs.exposure);
+    let interval = of_total.interval.map(|ends| runs.with_error_of_logs(ends, bursts, TAIL));
+    let widened = Estimate { interval, ..of_total }.scaled(1.0 / runs.exposure);
+    Some(Estimate { interval: widened.interval, ..estimate })
 }
 
 /// The interval of the expected total number of events that leaves out `tail` on each side. Each

@@ -100,8 +100,8 @@ impl MetricFormula {
                 Some(Estimate { value: 1.0 / rate.value, interval: Some(interval) })
             }
             Ratio(parts) => ratio(&per_run(runs, parts)),
-            Share(parts) => share(&per_run(runs, parts)),
-            Accuracy(parts) => accuracy(&per_run(runs, parts)),
+            Share(parts) => share(&per_run(runs, parts), bursts),
+            Accuracy(parts) => accuracy(&per_run(runs, parts), bursts),
             Mean(value) => {
                 statistics::mean(&Vec::from_iter(runs.iter().filter_map(value))).map(not_negative)
             }
@@ -153,8 +153,8 @@ fn without_interval(value: f64) -> Option<Estimate> {
 }
 
 /// A ratio of sums for something that may not occur.
-fn share(parts: &[(f64, f64)]) -> Option<Estimate> {
-    statistics::ratio(parts).map(not_negative).map(without_interval_at_zero)
+fn share(parts: &[(f64, f64)], bursts: Bursts) -> Option<Estimate> {
+    statistics::share(parts, bursts).map(not_negative).map(without_interval_at_zero)
 }
 
 /// Removes an interval of zero width at zero. It would claim certainty, although nothing is known
@@ -164,8 +164,8 @@ fn without_interval_at_zero(estimate: Estimate) -> Estimate {
 }
 
 /// One minus a share.
-fn accuracy(parts: &[(f64, f64)]) -> Option<Estimate> {
-    let Estimate { value, interval } = share(parts)?;
+fn accuracy(parts: &[(f64, f64)], bursts: Bursts) -> Option<Estimate> {
+    let Estimate { value, interval } = share(parts, bursts)?;
     let interval = interval.map(|interval| Interval {
         low: (1.0 - interval.high).max(0.0),
         high: (1.0 - interval.low).min(1.0),

@@ -145,7 +145,9 @@ metrics! {
     GoodPeriodMean "good_period_s_mean" =>
         if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.right_s())))
             .allowing_for(|bursts| bursts.wrong_opinions),
-    QueryAccuracy "query_accuracy" => Accuracy(|run| (run.wrong_s(), run.pair_s())),
+    QueryAccuracy "query_accuracy" =>
+        Definition::from(Accuracy(|run| (run.wrong_s(), run.pair_s())))
+            .allowing_for(|bursts| bursts.wrong_opinion_s),
 
     // Downtime, and gaps in the monitoring.
     UndetectedDowntime "undetected_downtime_s" =>
@@ -203,20 +205,25 @@ metrics! {
         Maximum(|run| run.clients().longest_failover_s)
             .only_if(|run| run.clients().failovers > 0),
     Availability "availability" =>
-        with_clients(Accuracy(|run| (run.clients().failed_total(), run.clients().requests))),
-    FailedRequests "failed_requests" => with_clients(Sum(|run| run.clients().failed_total())),
+        with_clients(Accuracy(|run| (run.clients().failed_total(), run.clients().requests)))
+            .allowing_for(|bursts| bursts.failed_requests),
+    FailedRequests "failed_requests" => with_clients(Sum(|run| run.clients().failed_total()))
+        .allowing_for(|bursts| bursts.failed_requests),
     FailedRequestsCrash "failed_requests_crash" =>
         with_clients(Sum(|run| run.failed_requests(Crash))),
     FailedRequestsPause "failed_requests_pause" =>
-        with_clients(Sum(|run| run.failed_requests(Pause))),
+        with_clients(Sum(|run| run.failed_requests(Pause)))
+            .allowing_for(|bursts| bursts.failed_requests),
     FailedRequestsFalsePositive "failed_requests_false_positive" =>
-        with_clients(Sum(|run| run.failed_requests(FalsePositive))),
+        with_clients(Sum(|run| run.failed_requests(FalsePositive)))
+            .allowing_for(|bursts| bursts.failed_requests),
     FailedRequestsOverload "failed_requests_overload" =>
         with_clients(Sum(|run| run.failed_requests(Overload))),
     FailedRequestsDeployment "failed_requests_deployment" =>
         with_clients(Sum(|run| run.failed_requests(Deployment))),
     FailedRequestsPerMonth "failed_requests_per_month" =>
-        in_long_term(Share(|run| (run.clients().failed_total(), run.months()))),
+        in_long_term(Share(|run| (run.clients().failed_total(), run.months())))
+            .allowing_for(|bursts| bursts.failed_requests),
     CollapsedRuns "collapsed_runs" =>
         with_backlog(Total(|run| run.collapse().began.is_some().into())),
     UnrecoveredRuns "unrecovered_runs" => with_backlog(Total(|run| run.collapse().is_final.into())),

@@ -83,6 +83,10 @@ pub struct PossibleBursts {
     pub wrong_opinions: Bursts,
     /// The time in which these nodes are marked down, in node-seconds.
     pub false_downtime_s: Bursts,
+    /// The time in which their observers are wrong, in pair-seconds. Only logs count.
+    pub wrong_opinion_s: Bursts,
+    /// The requests to these nodes that fail meanwhile. Only logs count.
+    pub failed_requests: Bursts,
     /// The detections that it can delay.
     pub delays: PossibleDelays,
 }

@@ -54,9 +54,16 @@ pub(crate) fn possible_bursts(scenario: &Scenario) -> PossibleBursts {
             let per_run = passes.per_s * (scenario.duration - scenario.warmup).seconds();
             let nodes = f64::from(most_evicted_by(scenario, &passes));
             bursts.false_positives.add_log(nodes, per_run);
-            bursts.wrong_opinions.add_log(nodes * f64::from(observers_per_node(scenario)), per_run);
+            let observers = f64::from(observers_per_node(scenario));
+            bursts.wrong_opinions.add_log(nodes * observers, per_run);
             // A longer event than any in the log may exceed the timeout by as much again.
-            bursts.false_downtime_s.add_log(nodes * scenario.time_scale().timeout, per_run);
+            let node_s = nodes * scenario.time_scale().timeout;
+            bursts.false_downtime_s.add_log(node_s, per_run);
+            bursts.wrong_opinion_s.add_log(node_s * observers, per_run);
+            if let Some(clients) = scenario.clients {
+                let rate_per_node = clients.rate.per_second() / f64::from(cluster.members);
+                bursts.failed_requests.add_log(node_s * rate_per_node, per_run);
+            }
         }
     }
     bursts

@@ -184,3 +184,16 @@ fn replaying_a_log_adds_no_evidence() {
         }
     }
 }
+
+#[test]
+fn one_pause_in_a_log_says_little_about_availability_and_accuracy() {
+    let world = "clients.rate = '100/s'
+        faults = [{ kind = 'replay', nodes = 'each', period = '15m', \
+        events = [{ at = '1m', kind = 'pause', for = '20s' }] }]";
+    let duration = Span::from_secs(36_000);
+    let results = simulate(&Scenario { duration, replications: 10, ..scenario(CENTRAL, world) });
+    for metric in [Metric::Availability, Metric::QueryAccuracy] {
+        let Bounds { low, value, .. } = results.as_ref().expect("it runs").get(metric).into();
+        assert!(1.0 - low > 3.0 * (1.0 - value), "{metric:?}: {value}, at least {low}");
+    }
+}
