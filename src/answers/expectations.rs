@@ -229,7 +229,7 @@ fn why_missed_by_stuck_nodes(expectation: &Expectation, summary: &Summary) -> Op
     let stuck = summary.estimates.total(Metric::StuckDown);
     (limits_false_positives && stuck > 0.0).then(|| {
         let stuck = format_number(stuck);
-        format!("living nodes were marked down most of the time ({stuck} in all runs)")
+        format!("living nodes were marked down most of the time, or for good ({stuck} in all runs)")
     })
 }
 

@@ -235,10 +235,10 @@ impl Finding {
                 counted(verdicts, "verdict")
             ),
             Finding::StuckDown { nodes_per_run: 1.0 } => {
-                "One living node stays marked down most of the time.".to_owned()
+                "One living node stays marked down most of the time, or for good.".to_owned()
             }
             Finding::StuckDown { nodes_per_run } => format!(
-                "{} living nodes per run stay marked down most of the time.",
+                "{} living nodes per run stay marked down most of the time, or for good.",
                 short_number(nodes_per_run)
             ),
             Finding::Unobserved(failures) => {

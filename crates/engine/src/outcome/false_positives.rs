@@ -21,6 +21,10 @@ use crate::protocol::{NodeId, NodeMap};
 use crate::truth::{Change, Condition};
 use crate::verdicts::Verdicts;
 
+/// During an endless fault, a verdict that has stood for this share of the run is taken as final.
+/// A younger one may come from a few lost packets.
+const LASTING_SHARE: f64 = 0.1;
+
 pub(super) struct FalsePositives {
     measurement: Measurement,
     /// The subjects that have ever been marked down.
@@ -197,9 +201,14 @@ impl FalsePositives {
     pub(super) fn finish(&mut self, end: Time, outcome: &mut Outcome) {
         let measured = self.measurement.counted_span(Time::ZERO, end);
         for node in self.subjects.nodes() {
+            // A live node is stuck if it is marked down for good, or for most of the time without a
+            // break.
+            let since = self.subjects.get_or_default(node).falsely_down_since;
+            let is_down_for_good = self.measurement.options.has_endless_disturbance
+                && since.is_some_and(|since| end - since > measured.fraction(LASTING_SHARE));
             self.close(node, end);
-            // A live node is stuck if it is marked down for most of the time, without a break.
-            if self.subjects.get_or_default(node).longest_downtime.times(2) > measured {
+            let longest = self.subjects.get_or_default(node).longest_downtime;
+            if is_down_for_good || longest.times(2) > measured {
                 outcome.stuck_down += self.measurement.weight_of(node);
             }
         }

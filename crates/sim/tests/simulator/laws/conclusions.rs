@@ -113,3 +113,11 @@ fn a_node_is_stuck_even_if_it_is_marked_up_just_before_the_end() {
     let partition = "{ kind = 'partition', isolate = 'n0', at = '30s', for = '9m' }";
     assert_within(&five_nodes(partition, &["warmup=1m"]), StuckDown, 20.0..=20.0);
 }
+
+#[test]
+fn a_node_that_is_cut_off_late_is_stuck_if_the_fault_never_ends() {
+    for (timing, stuck) in [("at = '8m'", 20.0), ("at = '8m', for = '3m'", 0.0)] {
+        let partition = format!("{{ kind = 'partition', isolate = 'n0', {timing} }}");
+        assert_within(&five_nodes(&partition, &[]), StuckDown, stuck..=stuck);
+    }
+}
