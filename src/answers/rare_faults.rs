@@ -37,9 +37,15 @@ impl RareFault {
             };
             let Some(per_s) = per_s else { continue };
 
+            let mut measured_s = A_FEW_TIMES / (per_s * f64::from(runs));
             // A periodic fault has the same times in all runs, so each must cover a whole period.
-            let period_s = fault.fixed_period().unwrap_or_default().seconds();
-            let measured_s = period_s.max(A_FEW_TIMES / (per_s * f64::from(runs)));
+            if let Some(period) = fault.fixed_period() {
+                let starts_at_end =
+                    fault.timing().is_some_and(|timing| timing.latest_start() == scenario.duration);
+                if starts_at_end || scenario.warmup + period > scenario.duration {
+                    measured_s = measured_s.max(A_FEW_TIMES * period.seconds());
+                }
+            }
             let needed_s = scenario.warmup.seconds() + measured_s;
 
             let is_run_too_short = needed_s.is_finite() && needed_s > scenario.duration.seconds();
