@@ -180,7 +180,7 @@ fn tune_claims_no_more_than_it_has_counted() {
 fn tune_keeps_the_packet_loss_of_the_file() {
     let lossy = |keys| format!("cluster.nodes = 30\n{MONITOR}\n{keys}");
     let independent = lossy("network.loss = 0.03");
-    let bursts = lossy("network.bursts = { good_to_bad = 0.01, bad_to_good = 0.3 }");
+    let bursts = lossy("network.bursts = { mean_good = '90s', mean_bad = '3s' }");
     for (scenario, options, has_loss) in [
         (&independent, "", true),
         (&independent, " --in quiet", true),

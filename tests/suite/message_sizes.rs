@@ -48,7 +48,7 @@ fn plausible_shares(count: f64, all: f64) -> std::ops::RangeInclusive<f64> {
 #[test]
 fn a_datagram_is_lost_if_any_of_its_packets_is() {
     // The link is bad for half of the messages, and then loses twice as many packets.
-    let bursts = "network.bursts={good_to_bad=0.5,bad_to_good=0.5,loss_bad=0.02}";
+    let bursts = "network.bursts={mean_good='1ms',mean_bad='1ms',loss_bad=0.02}";
     for (network, bytes, share) in [
         ("network.loss=0.01", 1500, 0.01),
         ("network.loss=0.01", 1501, 0.0199),

@@ -53,7 +53,7 @@ fn a_copy_of_centralized_has_its_results_in_every_world() {
     for world in [
         "network.latency={kind='log-normal',median='100ms',p99='3s'}".to_owned(),
         "network.transport=tcp".to_owned(),
-        "network.bursts={good_to_bad=0.02,bad_to_good=0.3}".to_owned(),
+        "network.bursts={mean_good='41s',mean_bad='2.8s'}".to_owned(),
         "detector={kind='phi',threshold=3}".to_owned(),
         "cluster.capacity={per_message='100ms'}".to_owned(),
         "actions.restart={takes='5s'}".to_owned(),

@@ -3,7 +3,7 @@
 //! The fate of a message is a function of its link and its send time. It is not drawn from one
 //! shared sequence of random numbers, where each additional message would change all later ones. So
 //! two designs meet the same lost packets, and the fast path can calculate a message before it is
-//! sent. Bursts and TCP need a state for each link, and limit the fast path.
+//! sent. TCP needs a state for each link, and limits the fast path.
 //!
 //! Links have no bandwidth, and there are no switches. Heartbeats are too small to fill a link, and
 //! users can measure latency and loss, but hardly the queues that cause them.
@@ -187,8 +187,8 @@ impl<'a> LinkModel<'a> {
         LinkModel { latency, loss: 0.0, bursts: None, transport: Transport::Udp }
     }
 
-    /// Whether a message is independent of earlier ones as long as none is lost. That also holds
-    /// with TCP, but not with bursts.
+    /// Whether all messages have the same chances as long as none is lost. That also holds with TCP,
+    /// but not with bursts.
     fn is_stable(&self) -> bool {
         self.bursts.is_none()
     }

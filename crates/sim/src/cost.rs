@@ -118,7 +118,7 @@ impl RunCost {
             + topology_state
             + payloads_in_flight
             + event_queue
-            + link_state_bytes(network, links, nodes)
+            + link_state_bytes(network, nodes)
             + connection_bytes(network, links.min(in_flight))
             + fault_plan
             + message_counts
@@ -232,18 +232,10 @@ fn connection_bytes(network: &NetworkConfig, busy_links: f64) -> f64 {
     if network.has_tcp() { busy_links * BYTES_PER_CONNECTION } else { 0.0 }
 }
 
-/// Memory for the state of links with bursts and, for each node, whether its links have overrides.
-fn link_state_bytes(network: &NetworkConfig, links: f64, nodes: f64) -> f64 {
-    /// For the hash table that gives each link a number.
-    const BYTES_PER_LINK_NUMBER: f64 = 48.0;
-    /// For the list that says, by that number, whether the link is in a burst.
-    const BYTES_PER_BURST_FLAG: f64 = 2.0;
+/// Memory for the overrides that apply to the links of each node.
+fn link_state_bytes(network: &NetworkConfig, nodes: f64) -> f64 {
     const BYTES_PER_NODE: f64 = 16.0;
-
-    let has_bursts = network.deliveries().any(|delivery| delivery.bursts.is_some());
-    let per_link = if has_bursts { BYTES_PER_LINK_NUMBER + BYTES_PER_BURST_FLAG } else { 0.0 };
-    let overrides = if network.has_special_links() { nodes * BYTES_PER_NODE } else { 0.0 };
-    links * copies_per_message(network) * per_link + overrides
+    if network.has_special_links() { nodes * BYTES_PER_NODE } else { 0.0 }
 }
 
 /// The mean latency, where a message travels until the end of the run at most. Computed from 20

@@ -11,7 +11,6 @@ use std::sync::Arc;
 
 use hbsim_base::units::{Span, Time};
 
-use super::burst_loss::BurstStates;
 use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
 use super::packets::{exceeds_datagram, loses_any, most_packets_per_byte, packet_count};
@@ -45,7 +44,7 @@ pub(crate) struct NetworkState<'a> {
     overrides: LinkOverrides,
     /// The number of the region of each node; empty without regions.
     regions: Vec<u32>,
-    burst_states: BurstStates,
+    burst_random: RandomSource,
     /// The active degradations of each channel.
     degradations: Vec<Degradations>,
 }
@@ -97,7 +96,7 @@ impl<'a> NetworkState<'a> {
             is_plain: true,
             overrides: LinkOverrides::new(&network.overrides),
             regions: regions_by_node(network.regions),
-            burst_states: BurstStates::new(streams),
+            burst_random: streams.of(RandomPurpose::BurstLoss),
             degradations: (0..network.channel_count()).map(|_| Degradations::default()).collect(),
         };
         network_state.update_is_plain();
@@ -106,13 +105,13 @@ impl<'a> NetworkState<'a> {
 
     /// What happens to a message on any network. The link (`stream_id`) and the message (`index`)
     /// select the random numbers, so these do not change if other messages are added or removed.
-    pub(crate) fn attempt(&mut self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
+    pub(crate) fn attempt(&self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
         let link_model = self.link_model(attempt.ends, attempt.channel);
         let quality = self.quality(attempt.ends, attempt.channel);
         let stream_id = attempt.stream_id();
         let index = message_key.stream_index();
 
-        if self.is_lost(attempt, link_model, quality, stream_id, index) {
+        if self.is_lost(attempt, link_model, quality, message_key) {
             return Delivery::Lost;
         }
 
@@ -135,12 +134,11 @@ impl<'a> NetworkState<'a> {
     /// Whether an attempt fails: because of its size, in a burst, or by an independent loss.
     #[inline(always)]
     fn is_lost(
-        &mut self,
+        &self,
         attempt: SendAttempt,
         link_model: &LinkModel<'_>,
         quality: LinkQuality,
-        stream_id: u64,
-        index: u64,
+        message_key: MessageKey,
     ) -> bool {
         let mut loss = quality.loss(link_model.loss);
         let mut bursts = link_model.bursts;
@@ -156,12 +154,15 @@ impl<'a> NetworkState<'a> {
             bursts = bursts.map(|bursts| bursts.of_messages(transport, packets));
         }
 
-        // Bursts come first, because the state of the link must advance with every message that is
-        // small enough to be sent, even if it is also lost independently.
-        let channel_id = attempt.channel_stream_id();
-        let lost_in_burst = bursts
-            .is_some_and(|bursts| self.burst_states.loses(&bursts, channel_id, stream_id, index));
-        lost_in_burst || (loss > 0.0 && self.loss_random.at(stream_id, index).chance(loss))
+        if loss == 0.0 && bursts.is_none() {
+            return false;
+        }
+        let mut random = self.loss_random.at(attempt.stream_id(), message_key.stream_index());
+        random.chance(loss)
+            || bursts.is_some_and(|bursts| {
+                let link = attempt.channel_stream_id();
+                random.chance(bursts.loss_at(message_key.time, link, self.burst_random))
+            })
     }
 
     /// Whether the acknowledgement of a packet is lost. This uses the same random number as the

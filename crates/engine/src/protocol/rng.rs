@@ -56,8 +56,7 @@ pub enum RandomPurpose {
     /// How long a slow node needs for a message. Entity: the fault and the node; index: the start
     /// time.
     ProcessingDelay = 14,
-    /// Whether a link is bad and loses a message for that reason. Entity: the link; index: the send
-    /// time.
+    /// When a link is bad. Entity: the link; index: a slot of time.
     BurstLoss = 15,
     /// When or to whom a node connects again. Entity: the link or the node; index: the time.
     Reconnect = 17,

@@ -252,13 +252,21 @@ fn settings_that_delay_the_suspicion_make_wrong_opinions_rarer() {
 #[test]
 fn rates_of_wrong_opinions_with_bursts() {
     for (bursts, losses, known) in [
-        ("good_to_bad = 0.01, bad_to_good = 0.3, loss_good = 0.0, loss_bad = 1.0", 3, 0.004741935),
         (
-            "good_to_bad = 0.01, bad_to_good = 0.3, loss_good = 0.001, loss_bad = 0.5",
+            "mean_good = '83.54361s', mean_bad = '2.784787s', loss_good = 0.0, loss_bad = 1.0",
+            3,
+            0.004741935,
+        ),
+        (
+            "mean_good = '83.54361s', mean_bad = '2.784787s', loss_good = 0.001, loss_bad = 0.5",
             3,
             0.001286491,
         ),
-        ("good_to_bad = 0.05, bad_to_good = 0.5, loss_good = 0.01, loss_bad = 0.8", 2, 0.01795318),
+        (
+            "mean_good = '13.77570s', mean_bad = '1.377570s', loss_good = 0.01, loss_bad = 0.8",
+            2,
+            0.01795318,
+        ),
     ] {
         let detector = format!("kind = 'timeout', timeout = '{losses}500ms'");
         let bursts = format!("network.bursts = {{ {bursts} }}");

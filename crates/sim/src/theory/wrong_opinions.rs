@@ -212,8 +212,6 @@ fn obstacle(scenario: &Scenario, observer: &Observer<'_>) -> Option<&'static str
     // `Observer::of` has refused scenarios without a policy.
     let policy = scenario.verdict.policy?;
     let is_probed = scenario.heartbeat_timing().probe_timeout.is_some();
-    let exchanges_votes =
-        matches!(topology.detection, DetectionModel::Observers { quorum, .. } if quorum > 1);
     let counts_from_sending = scenario.detector.timestamp == HeartbeatTimestamp::Sent;
 
     if observer.confirmation_jitter > 0.0 {
@@ -226,8 +224,8 @@ fn obstacle(scenario: &Scenario, observer: &Observer<'_>) -> Option<&'static str
         Some("the number of nodes that can be declared dead at a time is limited")
     } else if policy.probation > Span::ZERO || (policy.successes > 1 && !is_probed) {
         Some("a suspected node is trusted again only after several heartbeats")
-    } else if scenario.network.default.bursts.is_some() && (exchanges_votes || is_probed) {
-        Some("losses come in bursts that affect other messages, too")
+    } else if scenario.network.default.bursts.is_some() && is_probed {
+        Some("bursts of loss hit both the probes and their replies")
     } else if observer.wait_after_tick().is_some() {
         Some("ticks and checks happen at fixed times")
     } else if counts_from_sending && observer.latency.max > observer.timeout.min {
@@ -270,9 +268,16 @@ fn silence_probability(scenario: &Scenario, interval: f64, time: f64) -> f64 {
     const HALF_NANOSECOND: f64 = 0.5e-9;
 
     let delivery = scenario.message_delivery();
-    let no_bursts = BurstLoss { good_to_bad: 0.0, bad_to_good: 1.0, loss_good: 0.0, loss_bad: 0.0 };
+    let no_bursts = BurstLoss {
+        mean_good: Span::SECOND,
+        mean_bad: Span::SECOND,
+        loss_good: 0.0,
+        loss_bad: 0.0,
+    };
     let bursts = delivery.bursts.unwrap_or(no_bursts);
-    let BurstLoss { good_to_bad, bad_to_good, .. } = bursts;
+    let draws_anew = -libm::expm1(-bursts.draws_per_s() * interval);
+    let good_to_bad = draws_anew * bursts.share_bad();
+    let bad_to_good = draws_anew - good_to_bad;
     let arrives_if_good = (1.0 - bursts.loss_good) * (1.0 - delivery.loss);
     let arrives_if_bad = (1.0 - bursts.loss_bad) * (1.0 - delivery.loss);
 

@@ -76,7 +76,7 @@ fn intervals_contain_the_truth_whether_false_positives_come_singly_or_in_bursts(
     let mut failures = Vec::new();
     for (source, topology, world) in [
         ("packet loss", CENTRAL, "network.loss = 0.05"),
-        ("bursts of loss", CENTRAL, "network.bursts = { good_to_bad = 0.002, bad_to_good = 0.3 }"),
+        ("bursts of loss", CENTRAL, "network.bursts = { mean_good = '35m', mean_bad = '14s' }"),
         ("a lossy switch", CENTRAL, bad_switch),
         ("pauses of nodes", CENTRAL, &pauses_of("each")),
         ("pauses of nodes and monitor", CENTRAL, &pauses_of("everybody")),

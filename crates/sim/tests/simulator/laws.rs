@@ -8,6 +8,7 @@
 //! The other modules have cases that once went wrong, many of which break no law.
 
 mod conclusions;
+mod one_world;
 mod overlaps;
 mod pairs;
 mod verdicts;

@@ -118,7 +118,7 @@ const CONDITIONS: &[&str] = &[
     [network]
     latency = { kind = "uniform", min = "1ms", max = "300ms" }
     loss = 0.05
-    bursts = { good_to_bad = 0.03, bad_to_good = 0.2 }
+    bursts = { mean_good = '29s', mean_bad = '4.4s' }
     [[network.links]]
     from = "n0..n4"
     to = "all"

@@ -293,7 +293,7 @@ const WORDS: &[(&str, &[&str])] = &[
     ),
     (
         "BURSTS",
-        &["{ good_to_bad = <0.01|0.05>, bad_to_good = 0.3<|, loss_good = 0.01, loss_bad = 0.7> }"],
+        &["{ mean_good = <'90s'|'18s'>, mean_bad = '3s'<|, loss_good = 0.01, loss_bad = 0.7> }"],
     ),
     (
         "LATENCY",
@@ -334,7 +334,7 @@ const FOR_LONG_TERM: &[&str] = &[
     "detector.acceptable_pause = '3s'",
     "cluster.nodes = <3|6|16>",
     "network.loss = <0.002|0.02|0.05|0.1>",
-    "network.bursts = { good_to_bad = <0.0001|0.002>, bad_to_good = <0.3|0.6> }",
+    "network.bursts = { mean_good = <'150m'|'7m'>, mean_bad = <'3s'|'1s'> }",
     "conditions = <'rack'|'zone'|'busy'|'wan'>",
     "faults = [{ <kind = 'clock', drift = -300000|kind = 'clock', drift = 200000|kind = 'slow', \
      added_delay = '20ms'|kind = 'degrade', loss = 0.05|kind = 'degrade', latency_factor = 8>, \

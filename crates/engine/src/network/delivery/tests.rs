@@ -39,8 +39,12 @@ impl Latency for RandomLatency {
 
 const LOSSY: LinkModel<'static> =
     LinkModel { latency: &RandomLatency, loss: 0.3, bursts: None, transport: Transport::Udp };
-const BURSTS: BurstLoss =
-    BurstLoss { good_to_bad: 0.1, bad_to_good: 0.3, loss_good: 0.0, loss_bad: 1.0 };
+const BURSTS: BurstLoss = BurstLoss {
+    mean_good: Span::from_nanos(9),
+    mean_bad: Span::from_nanos(3),
+    loss_good: 0.0,
+    loss_bad: 1.0,
+};
 
 fn network_state<'a>(network: &'a Network<'a>) -> NetworkState<'a> {
     NetworkState::new(network, RandomStreams::new(3, 0))
@@ -59,12 +63,7 @@ fn link(from: u32, to: u32) -> Link {
 }
 
 /// What happens to one message per second on a link.
-fn deliveries(
-    network_state: &mut NetworkState<'_>,
-    from: u32,
-    to: u32,
-    channel: u8,
-) -> Vec<Delivery> {
+fn deliveries(network_state: &NetworkState<'_>, from: u32, to: u32, channel: u8) -> Vec<Delivery> {
     let ends = [NodeId(from), NodeId(to)];
     let link = link(from, to);
     (0..1000)
@@ -111,9 +110,9 @@ fn overrides_and_degradations_of_other_links_change_nothing() {
     };
     network_state.start_degradation(FaultId(1), &Arc::new(degradation), None);
     assert!(!network_state.is_plain());
-    assert_eq!(deliveries(&mut network_state, 1, 2, 0), expected);
-    assert_eq!(share(&deliveries(&mut network_state, 2, 1, 0), is_lost), 1.0);
-    assert_eq!(share(&deliveries(&mut network_state, 1, 3, 0), is_lost), 1.0);
+    assert_eq!(deliveries(&network_state, 1, 2, 0), expected);
+    assert_eq!(share(&deliveries(&network_state, 2, 1, 0), is_lost), 1.0);
+    assert_eq!(share(&deliveries(&network_state, 1, 3, 0), is_lost), 1.0);
 }
 
 #[test]
@@ -152,7 +151,7 @@ fn channels_and_attempts_have_their_own_random_numbers() {
     network.channels = vec![LOSSY; 3];
     let mut network_state = network_state(&network);
     let by_channel: Vec<Vec<Delivery>> =
-        (0..3).map(|channel| deliveries(&mut network_state, 1, 2, channel)).collect();
+        (0..3).map(|channel| deliveries(&network_state, 1, 2, channel)).collect();
     let second_attempts: Vec<Delivery> = (0..1000)
         .map(|second| {
             let ends = [NodeId(1), NodeId(2)];
@@ -200,7 +199,7 @@ fn all_kinds_of_loss_are_independent() {
     // Average over many links, because a link can stay bad for a long time.
     let mut lost = 0.0;
     for to in 100..200 {
-        lost += share(&deliveries(&mut network_state, 1, to, 0), is_lost) / 100.0;
+        lost += share(&deliveries(&network_state, 1, to, 0), is_lost) / 100.0;
     }
     let expected = 1.0 - 0.7 * 0.75 * 0.8;
     assert!((lost - expected).abs() < 0.008, "{lost}, not {expected}");

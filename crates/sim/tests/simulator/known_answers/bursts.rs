@@ -43,6 +43,13 @@ const BURSTS: [Case; 5] = [
     },
 ];
 
+/// The keys of a link that has changed its state after one second with these probabilities.
+pub(super) fn periods(good_to_bad: f64, bad_to_good: f64) -> String {
+    let changes = good_to_bad + bad_to_good;
+    let scale = changes / -libm::log1p(-changes);
+    format!("mean_good = '{:.9}s', mean_bad = '{:.9}s'", scale / good_to_bad, scale / bad_to_good)
+}
+
 /// With π the shares of the link's two states, P their transitions, L the diagonal matrix of
 /// losses, A = P L, k losses in a row and v = π (I − L) Aᵏ: wrong opinions per second = v1/η, their
 /// mean duration = η (k + 1) − T + η v A (I − A)⁻¹ 1 / (v1).
@@ -56,8 +63,8 @@ fn timeout_with_bursts_of_loss() {
         let detector = timeout_detector(timeout);
         let latency = Constant(0.01);
         let bursts = format!(
-            "network.bursts = {{ good_to_bad = {good_to_bad:?}, bad_to_good = {bad_to_good:?}, \
-             loss_good = {loss_good:?}, loss_bad = {loss_bad:?} }}"
+            "network.bursts = {{ {}, loss_good = {loss_good:?}, loss_bad = {loss_bad:?} }}",
+            periods(good_to_bad, bad_to_good)
         );
         let experiment = Experiment { seed, detector, latency, ..Experiment::default() };
         let sample = experiment.wrong_opinions(&bursts, timeout + 20.0, 300.0 / rate);

@@ -83,7 +83,7 @@ const FREQUENT: [Row; 16] = [
         "kind = 'timeout', timeout = '3s'",
         0.02,
         Exponential(0.1),
-        "network.bursts = { good_to_bad = 0.05, bad_to_good = 0.4, loss_bad = 0.9 }",
+        "network.bursts = { mean_good = '15s', mean_bad = '1.9s', loss_bad = 0.9 }",
     ),
     (
         "quorum of two of three monitors",
@@ -200,8 +200,8 @@ fn rare_wrong_opinions() {
             ..Experiment::default()
         };
         let lines = format!(
-            "network.bursts = {{ good_to_bad = {good_to_bad:?}, bad_to_good = {bad_to_good:?}, \
-             loss_bad = {loss_bad:?} }}"
+            "network.bursts = {{ {}, loss_bad = {loss_bad:?} }}",
+            super::bursts::periods(good_to_bad, bad_to_good)
         );
         let known = silence_in_bursts(good_to_bad, bad_to_good, loss_bad, losses);
         let case = parameters!(good_to_bad, bad_to_good, loss_bad, losses);
