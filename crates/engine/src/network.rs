@@ -47,7 +47,7 @@ pub use packets::{
 pub use partitions::Partitions;
 pub use receive_queue::WaitTimes;
 pub(crate) use stable_link::{Precision, StableLink};
-pub use tcp::{ConnectionPolicy, USUAL_RTO};
+pub use tcp::ConnectionPolicy;
 
 /// The only channel, unless the network has redundant ones.
 pub(crate) const FIRST_CHANNEL: u8 = 0;
@@ -118,8 +118,10 @@ pub enum Transport {
     Udp,
     /// It is sent again, and later messages wait for it: see `network/tcp.rs`.
     Tcp {
-        /// The first retransmission timeout.
-        rto: Span,
+        /// The first retransmission timeout, unless it follows from the round trip.
+        rto: Option<Span>,
+        /// This direction's part of the round trip that senders have measured.
+        usual_latency: Span,
     },
 }
 

@@ -46,9 +46,7 @@ use hbsim_engine::detectors::{
 use hbsim_engine::faults::{FaultConfig, NoFault};
 use hbsim_engine::load::{Backlogs, Load};
 use hbsim_engine::metrics::RATE_TOLERANCE;
-use hbsim_engine::network::{
-    HEADER_BYTES, MAX_DATAGRAM_BYTES, Transport, exceeds_datagram, packet_count,
-};
+use hbsim_engine::network::{HEADER_BYTES, MAX_DATAGRAM_BYTES, exceeds_datagram, packet_count};
 use hbsim_engine::protocol::{Cluster, Latency, NodeId, NodeRole, Properties};
 use hbsim_engine::simulation::RestartPolicy;
 use hbsim_engine::topologies::{NodePart, TopologyConfig, TopologyModel};
@@ -525,7 +523,7 @@ impl Scenario {
     /// with a list of dead nodes can only be checked during a run.
     pub fn too_large_message(&self) -> Option<Error> {
         let (bytes, _) = self.message_size();
-        let has_udp = self.network.deliveries().any(|link| link.transport() == Transport::Udp);
+        let has_udp = self.network.deliveries().any(|link| !link.is_tcp());
         (has_udp && exceeds_datagram(bytes)).then(|| self.too_large_error(bytes))
     }
 

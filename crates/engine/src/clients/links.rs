@@ -17,7 +17,7 @@ use super::timeline::FOREVER;
 use crate::history::{History, Status};
 use crate::latencies::LatencyDistribution;
 use crate::network::LinkQuality;
-use crate::network::tcp::{USUAL_RTO, retransmission_timeout};
+use crate::network::tcp::{SHORTEST_RTO, retransmission_timeout};
 use crate::protocol::{Latency, NodeId};
 
 /// Linux gives up after this many retransmissions (`tcp_retries2`).
@@ -125,7 +125,7 @@ impl Links {
 
     /// Sums over all combinations of how often the request and its reply are retransmitted.
     fn total_shares(&self, quality: LinkQuality) -> FailureShares {
-        let transmissions = self.transmissions(quality.loss(self.loss));
+        let transmissions = self.transmissions(quality);
         let mut succeeding = 0.0;
         for (request_delay, request_chance) in &transmissions {
             for (reply_delay, reply_chance) in &transmissions {
@@ -145,7 +145,11 @@ impl Links {
     }
 
     /// How late each transmission of a packet is, and the chance that it is the first to arrive.
-    fn transmissions(&self, loss: f64) -> Vec<(Span, f64)> {
+    fn transmissions(&self, quality: LinkQuality) -> Vec<(Span, f64)> {
+        let loss = quality.loss(self.loss);
+        let usual_latency = quality.latency(Span::from_seconds(self.latency.quantile(0.5)));
+        let rto = usual_latency.times(2) + SHORTEST_RTO;
+
         let mut transmissions = Vec::new();
         let mut delay = Span::ZERO;
         let mut chance = 1.0 - loss;
@@ -154,7 +158,7 @@ impl Links {
                 break;
             }
             transmissions.push((delay, chance));
-            delay += retransmission_timeout(USUAL_RTO, retransmissions);
+            delay += retransmission_timeout(rto, retransmissions);
             chance *= loss;
         }
         transmissions

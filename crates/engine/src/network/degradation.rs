@@ -66,7 +66,7 @@ impl LinkQuality {
 
     /// The latency of a message that would normally take `base`.
     #[inline(never)]
-    pub(super) fn latency(self, base: Span) -> Span {
+    pub(crate) fn latency(self, base: Span) -> Span {
         let scaled =
             if self.latency_factor == 1.0 { base } else { base.scaled(self.latency_factor) };
         scaled + self.added_latency

@@ -14,6 +14,7 @@ use hbsim_base::units::{Span, Time};
 use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
 use super::packets::{exceeds_datagram, loses_any, most_packets_per_byte, packet_count};
+use super::tcp::SHORTEST_RTO;
 use super::{
     Delivery, FIRST_CHANNEL, Link, LinkModel, MessageKey, Network, StableLink, Transport,
     derived_id,
@@ -281,6 +282,21 @@ impl<'a> NetworkState<'a> {
     #[inline]
     pub(crate) fn transport(&self, ends: [NodeId; 2], channel: u8) -> Transport {
         self.link_model(ends, channel).transport
+    }
+
+    /// The first retransmission timeout of a link; `None` with UDP.
+    pub(crate) fn rto(&self, [from, to]: [NodeId; 2], channel: u8) -> Option<Span> {
+        let Transport::Tcp { rto, usual_latency: there } = self.transport([from, to], channel)
+        else {
+            return None;
+        };
+        let back = match self.transport([to, from], channel) {
+            Transport::Tcp { usual_latency, .. } => usual_latency,
+            Transport::Udp => there,
+        };
+        let round_trip = self.quality([from, to], channel).latency(there)
+            + self.quality([to, from], channel).latency(back);
+        Some(rto.unwrap_or(round_trip + SHORTEST_RTO))
     }
 
     /// Whether a link leads from one region to another. A plain network has none.

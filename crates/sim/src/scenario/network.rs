@@ -24,7 +24,7 @@ use hbsim_base::error::printable;
 use hbsim_base::units::{MinMax, Span};
 use hbsim_engine::faults::{FaultReadContext, HasFaultContext, NodeSet};
 use hbsim_engine::network::{
-    ConnectionPolicy, LinkOverride, MAX_DATAGRAM_BYTES, Network, SMALLEST_MTU, Transport, USUAL_MTU,
+    ConnectionPolicy, LinkOverride, MAX_DATAGRAM_BYTES, Network, SMALLEST_MTU, USUAL_MTU,
 };
 use hbsim_engine::protocol::{DisconnectPolicy, Properties, Region};
 use hbsim_engine::topologies::TopologyConfig;
@@ -197,7 +197,7 @@ impl NetworkConfig {
 
     /// Whether any link or channel sends lost messages again.
     pub fn has_tcp(&self) -> bool {
-        self.deliveries().any(|delivery| delivery.transport() != Transport::Udp)
+        self.deliveries().any(DeliveryConfig::is_tcp)
     }
 
     /// Whether observers react when the connection to a node is closed.
@@ -363,7 +363,7 @@ impl NetworkConfig {
                 "`on_disconnect` has no effect with [[network.channels]]",
                 help,
             );
-        } else if self.default.transport() == Transport::Udp {
+        } else if !self.default.is_tcp() {
             let reason =
                 "`on_disconnect` has no effect with transport = \"udp\", which has no connections";
             table.report_unused(

@@ -11,7 +11,6 @@ use hbsim_base::units::Span;
 use hbsim_engine::detectors::DetectorKind;
 use hbsim_engine::faults::FaultConfig;
 use hbsim_engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
-use hbsim_engine::network::Transport;
 use hbsim_engine::protocol::Latency;
 use hbsim_engine::topologies::Phase;
 
@@ -235,7 +234,7 @@ impl Observer<'_> {
     fn network_obstacle(&self) -> Option<&'static str> {
         let network = &self.scenario.network;
         let detector = &self.scenario.detector;
-        let is_tcp = network.default.transport() != Transport::Udp;
+        let is_tcp = network.default.is_tcp();
 
         if network.has_special_links() {
             Some("links differ")

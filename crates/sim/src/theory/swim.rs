@@ -6,7 +6,6 @@
 
 use hbsim_base::units::{MinMax, Span};
 use hbsim_engine::metrics::DetectedBy;
-use hbsim_engine::network::Transport;
 use hbsim_engine::protocol::Authority;
 
 use super::claim::{PredictedValue, TheoryClaim};
@@ -73,7 +72,7 @@ fn obstacle(scenario: &Scenario, longest_suspicion_s: f64) -> Option<String> {
     } else if longest_round_trip > scenario.heartbeat_timing().interval.seconds() {
         "a reply may take longer than an interval, so a node may be suspected before it crashes"
     } else if network.has_special_links()
-        || network.default.transport() != Transport::Udp
+        || network.default.is_tcp()
         || scenario.members.capacity.is_some()
     {
         "links differ, or messages wait for each other"

@@ -117,11 +117,10 @@ fn overrides_and_degradations_of_other_links_change_nothing() {
 
 #[test]
 fn a_network_with_only_latency_and_independent_loss_is_plain() {
-    let rto = Span::SECOND;
     assert!(network_state(&Network::uniform(LOSSY)).is_plain());
     for link_model in [
         LinkModel { bursts: Some(BURSTS), ..LOSSY },
-        LinkModel { transport: Transport::Tcp { rto }, ..LOSSY },
+        LinkModel { transport: Transport::Tcp { rto: None, usual_latency: Span::ZERO }, ..LOSSY },
     ] {
         assert!(!network_state(&Network::uniform(link_model)).is_plain(), "{link_model:?}");
     }
@@ -149,7 +148,7 @@ fn a_network_with_only_latency_and_independent_loss_is_plain() {
 fn channels_and_attempts_have_their_own_random_numbers() {
     let mut network = Network::uniform(LOSSY);
     network.channels = vec![LOSSY; 3];
-    let mut network_state = network_state(&network);
+    let network_state = network_state(&network);
     let by_channel: Vec<Vec<Delivery>> =
         (0..3).map(|channel| deliveries(&network_state, 1, 2, channel)).collect();
     let second_attempts: Vec<Delivery> = (0..1000)
@@ -174,7 +173,7 @@ fn channels_and_attempts_have_their_own_random_numbers() {
             assert!(one.iter().zip(*other).all(|(one, other)| one != other || is_lost(one)));
         }
     }
-    let without_channels = deliveries(&mut self::network_state(&Network::uniform(LOSSY)), 1, 2, 0);
+    let without_channels = deliveries(&self::network_state(&Network::uniform(LOSSY)), 1, 2, 0);
     assert_eq!(
         by_channel[0], without_channels,
         "the first channel behaves like a link without channels"
@@ -229,7 +228,7 @@ fn degradation_multiplies_latency() {
 
 #[test]
 fn each_link_and_channel_has_its_transport() {
-    let tcp = Transport::Tcp { rto: Span::SECOND };
+    let tcp = Transport::Tcp { rto: None, usual_latency: Span::ZERO };
     let mut network = Network::uniform(LOSSY);
     let one = |node: u32| std::iter::once(node..node + 1).collect::<Vec<_>>();
     network.overrides.push(LinkOverride {

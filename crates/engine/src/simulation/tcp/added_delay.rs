@@ -16,7 +16,7 @@ use hbsim_base::units::{Span, Time};
 
 use super::Tcp;
 use crate::network::Transport;
-use crate::network::tcp::Direction;
+use crate::network::tcp::{Direction, SHORTEST_RTO};
 use crate::protocol::{Detector, FullTopology};
 use crate::simulation::state::SimulationState;
 
@@ -33,7 +33,8 @@ pub(super) fn plan_departure(
     let key = tcp.connection.key;
     let [added_there, added_back] = tcp.state.network.added_latencies(ends, key.channel);
     let added_round_trip = added_there + added_back;
-    let Transport::Tcp { rto } = tcp.state.network.transport(ends, key.channel) else {
+    let Transport::Tcp { rto, usual_latency } = tcp.state.network.transport(ends, key.channel)
+    else {
         return now;
     };
     let is_new_connection = tcp.policy().is_per_request && key.carries_heartbeats;
@@ -56,8 +57,9 @@ pub(super) fn plan_departure(
         return if learned.silence.contains(&now) { learned.silence.end } else { now };
     }
 
-    let timeout = learned.expected + rto;
-    if added_round_trip > timeout {
+    // The default timeout leaves room for the round trip without the fault.
+    let timeout = learned.expected + rto.unwrap_or(usual_latency.times(2) + SHORTEST_RTO);
+    if added_round_trip > learned.expected + rto.unwrap_or(SHORTEST_RTO) {
         // The acknowledgement is taken to have the same latency as the packet, but for the fault.
         let latency_without_fault = latency - added_there;
         let acknowledged_at = now + latency + latency_without_fault + added_back;

@@ -7,7 +7,7 @@
 use super::connecting::reconnect_delay;
 use super::kernel_timer;
 use crate::network::tcp::retransmission_timeout;
-use crate::network::{Delivery, Transport};
+use crate::network::{Delivery, FIRST_CHANNEL, Transport};
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::{ConnectionEvent, Detector, DisconnectPolicy, FullTopology};
 use crate::simulation::EventLoop;
@@ -106,7 +106,8 @@ impl ConnectionClose {
     /// Sends the message again after the retransmission timeout.
     fn retry(mut self, state: &mut SimulationState<'_, impl FullTopology, impl Detector>) {
         let IndexPair { observer, subject } = self.pair;
-        let Transport::Tcp { rto } = state.transport(subject, observer) else { return };
+        let ends = state.node_order.nodes_at([subject, observer]);
+        let Some(rto) = state.network.rto(ends, FIRST_CHANNEL) else { return };
         let timeout = retransmission_timeout(rto, self.previous_attempts);
         let retry_at = kernel_timer(state, subject, timeout);
         state.record_in_flight(subject, observer, retry_at);

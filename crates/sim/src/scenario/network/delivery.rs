@@ -6,7 +6,8 @@
 use hbsim_base::config::{Keyword, TableReader, optional};
 use hbsim_base::units::Span;
 use hbsim_engine::latencies::LatencyDistribution;
-use hbsim_engine::network::{BurstLoss, LinkModel, Transport, USUAL_RTO};
+use hbsim_engine::network::{BurstLoss, LinkModel, Transport};
+use hbsim_engine::protocol::Latency;
 use serde::{Deserialize, Serialize};
 
 use super::NetworkReadContext;
@@ -28,9 +29,8 @@ hbsim_base::table! {
         transport: TransportKind = optional::<TransportKind>().or("`\"udp\"`")
             => transport.unwrap_or(context.inherited.transport),
         /// The first retransmission timeout. Only with `"tcp"`.
-        rto: Option<Span> = optional::<Span>().above(0).or("`\"208ms\"`")
-            => (transport == TransportKind::Tcp)
-            .then_some(rto.or(context.inherited.rto).unwrap_or(USUAL_RTO)),
+        rto: Option<Span> = optional::<Span>().above(0).or("the round trip + 208 ms")
+            => rto.or(context.inherited.rto).filter(|_| transport == TransportKind::Tcp),
     }
     check DeliveryConfig::check;
 }
@@ -62,8 +62,7 @@ impl DeliveryConfig {
         if !context.inherited_is_valid && !table.has("transport") {
             return;
         }
-        let is_tcp = self.transport == TransportKind::Tcp;
-        if table.has("rto") && !is_tcp {
+        if table.has("rto") && !self.is_tcp() {
             let reason =
                 "`rto` has no effect with transport = \"udp\", which never sends a message again";
             table.report_unused("rto", reason, "write transport = \"tcp\", or delete rto");
@@ -72,6 +71,9 @@ impl DeliveryConfig {
 
     /// The same link, but its loss rates apply to whole messages of `packets` packets each.
     pub(crate) fn of_messages(&self, packets: u64) -> DeliveryConfig {
+        if packets == 1 {
+            return self.clone();
+        }
         let transport = self.transport();
         DeliveryConfig {
             loss: transport.message_loss(self.loss, packets),
@@ -82,7 +84,7 @@ impl DeliveryConfig {
 
     /// The share of lost messages, if each is one packet. TCP loses none, because it sends again.
     pub fn mean_loss(&self) -> f64 {
-        if self.transport == TransportKind::Tcp { 0.0 } else { self.packet_loss() }
+        if self.is_tcp() { 0.0 } else { self.packet_loss() }
     }
 
     /// The share of lost packets.
@@ -102,9 +104,19 @@ impl DeliveryConfig {
         }
     }
 
-    /// The transport for the engine. `rto` is set if and only if the transport is TCP.
-    pub(crate) fn transport(&self) -> Transport {
-        self.rto.map_or(Transport::Udp, |rto| Transport::Tcp { rto })
+    /// Whether lost messages are sent again.
+    pub(crate) fn is_tcp(&self) -> bool {
+        self.transport == TransportKind::Tcp
+    }
+
+    /// The transport for the engine.
+    fn transport(&self) -> Transport {
+        if !self.is_tcp() {
+            return Transport::Udp;
+        }
+        // The mean of a heavy tail can be infinite.
+        let usual_latency = Span::from_seconds(self.latency.quantile(0.5));
+        Transport::Tcp { rto: self.rto, usual_latency }
     }
 
     /// Whether a message can be lost on its way, even if TCP then sends it again.

@@ -19,3 +19,17 @@ fn the_backoff_of_tcp_does_not_prolong_a_burst() {
     let results = five_nodes("", &[BURSTS, "network.transport=tcp", "detector.timeout=60s"]);
     assert_within(&results, FalsePositives, 0.0..=0.0);
 }
+
+#[test]
+fn tcp_waits_for_a_round_trip_before_it_sends_again() {
+    let one_way = "network.links=[{from='m0',to='all',latency='300ms'}]";
+    let detour = "{ kind = 'degrade', nodes = 'all', added_latency = '150ms', at = '0s' }";
+    for (fault, latency) in [("", "network.latency=150ms"), ("", one_way), (detour, "warmup=9s")] {
+        let tcp =
+            ["network={transport='tcp',loss=0.05,latency='0s'}", "detector.timeout=1.9s", latency];
+        let stated =
+            five_nodes(fault, &[&tcp[..], &["network.rto=508ms"]].concat()).total(FalsePositives);
+        assert!(stated > 10.0, "{latency}");
+        assert_within(&five_nodes(fault, &tcp), FalsePositives, stated..=stated);
+    }
+}
