@@ -77,7 +77,7 @@ const SUBJECTS: &[Subject] = &[
         scenarios: built_in![
             "networks/lossy-network",
             "networks/heavy-tail",
-            "networks/measured-network" with "../measured/ping.log",
+            "networks/measured-network" with "../measured/latencies.txt",
             "networks/bursts",
             "networks/retried-heartbeats",
             "networks/tcp",
@@ -358,7 +358,7 @@ pub(crate) fn note_without_preset(product: &str) -> Option<&'static str> {
     WITHOUT_PRESET.iter().find(|(names, _)| is_named(names)).map(|(_, note)| *note)
 }
 
-/// The content of a file that a built-in scenario names, such as `measured/ping.log`.
+/// The content of a file that a built-in scenario names, such as `measured/latencies.txt`.
 pub(crate) fn find_file(name: &str) -> Option<&'static str> {
     let mut files = all_scenarios().flat_map(|built_in| built_in.files);
     files

@@ -122,21 +122,18 @@ fn the_progress_grows_from_0_to_1_and_can_cancel() {
 
 #[test]
 fn files_come_from_memory_and_not_from_the_disk() {
-    let name = project().join("scenarios/measured/ping.log");
-    let text = format!(
-        "{SMALL}network.latency = {{ kind = 'empirical', format = 'ping', file = {name:?} }}"
-    );
+    let name = project().join("scenarios/measured/latencies.txt");
+    let text = format!("{SMALL}network.latency = {{ kind = 'empirical', file = {name:?} }}");
     let mut request = json!({ "check": { "scenario": input(&text) } });
     let error = answer(&request, &Session::new()).expect_err("there is no folder");
     assert!(error.to_string().contains("add it to the files of the request"), "{error}");
 
-    request["check"]["scenario"]["files"] =
-        json!([{ "name": name, "text": "icmp_seq=1 ttl=5 time=3 ms" }]);
+    request["check"]["scenario"]["files"] = json!([{ "name": name, "text": "3ms" }]);
     assert!(
         answer(&request, &Session::new())
             .expect("it is valid")
             .to_string()
-            .contains("1 round trip from")
+            .contains("1 duration from")
     );
 }
 

@@ -80,18 +80,17 @@ fn a_built_in_scenario_with_a_file_can_be_copied_and_changed() {
     }
     for (name, file) in [
         ("measured-network", "mine/measured-network.toml"),
-        ("measured/ping.log", "measured/ping.log"),
+        ("measured/latencies.txt", "measured/latencies.txt"),
     ] {
         fs::write(folder.join(file), hbsim_in(&folder, &["show", name]).stdout)
             .expect("the file can be written");
     }
     assert_eq!(run("mine/measured-network.toml").stdout, expected.stdout);
     // A file that an argument names is in the current folder.
-    fs::write(folder.join("mine.log"), "Reply from 192.0.2.1: bytes=32 time=40ms TTL=57\n")
-        .expect("a file");
+    fs::write(folder.join("mine.log"), "20ms\n").expect("a file");
     let set = ["check", "measured-network", "--set", "network.latency.file=mine.log"];
     let report = hbsim_in(&folder, &set).stdout;
-    assert!(report.contains("half of 1 round trip from mine.log"), "{report}");
+    assert!(report.contains("1 duration from mine.log"), "{report}");
 }
 
 #[test]

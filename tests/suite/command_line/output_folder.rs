@@ -106,7 +106,7 @@ fn files_that_the_scenario_names_are_copied_into_the_folder() {
     let ping = folder.join("ping.log");
     fs::create_dir(folder.join("other")).expect("the folder can be created");
     for (file, text) in [
-        ("ping.log", "64 bytes from a: seq=1 time=12 ms\n64 bytes from a: seq=2 time=80 ms\n"),
+        ("ping.log", "6ms\n40ms\n"),
         ("other/PING.log", "3ms\n"),
         (
             "measured.toml",
@@ -115,9 +115,9 @@ fn files_that_the_scenario_names_are_copied_into_the_folder() {
             topology.kind = 'centralized'
             detector = { kind = 'timeout', timeout = '1010ms' }
             network.latency = { kind = 'mixture', parts = [
-                { weight = 1, kind = 'empirical', file = 'ping.log', format = 'ping' },
+                { weight = 1, kind = 'empirical', file = 'ping.log' },
                 { weight = 1, kind = 'empirical', file = 'other/PING.log' },
-                { weight = 1, kind = 'empirical', file = 'ping.log', format = 'ping' } ] }\n",
+                { weight = 1, kind = 'empirical', file = 'ping.log' } ] }\n",
         ),
     ] {
         fs::write(folder.join(file), text).expect("the file can be written");

@@ -39,10 +39,9 @@ fn only_the_numbers_of_a_private_file_reach_errors_and_results() {
     for (content, format, error) in [
         ("1ms\nSECRET", "format = 'lines'", Some("line 2 of ")),
         ("SECRET,b\n1,2", csv, Some("line 1 of ")),
-        (r#"{"errorType": 1, "error": "SECRET"}"#, "format = 'ping'", Some("")),
+        (r#"{"errorType": 1, "error": "SECRET"}"#, "format = 'jvm-gc'", Some("")),
         ("# SECRET\n1ms", "format = 'lines'", None),
         ("SECRET,time\nSECRET,1ms", csv, None),
-        ("64 bytes from SECRET: seq=1 time=12 ms", "format = 'ping'", None),
         ("SECRET\nGC(0) Pause Full (SECRET) 3ms", "format = 'jvm-gc'", None),
     ] {
         for name in ["../private", "link", "up/private", ".env"] {

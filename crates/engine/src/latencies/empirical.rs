@@ -20,7 +20,7 @@ use hbsim_base::config::{
     FileError, FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition,
     ValueType, default, optional, required,
 };
-use hbsim_base::logs::{PauseLog, PingLog};
+use hbsim_base::logs::PauseLog;
 use hbsim_base::units::Span;
 use serde::{Deserialize, Serialize};
 
@@ -85,8 +85,6 @@ enum Format {
     Csv,
     /// A column of a table, separated by tabs.
     Tsv,
-    /// The output of `ping`.
-    Ping,
     /// A log of a Java virtual machine.
     JvmGc,
 }
@@ -177,7 +175,7 @@ impl Empirical {
             };
             table.report("column", format!("format \"{name}\" has no columns"), help);
         }
-        if self.unit.is_some() && matches!(self.format, Format::Ping | Format::JvmGc) {
+        if self.unit.is_some() && self.format == Format::JvmGc {
             table.report("unit", format!("format \"{name}\" contains units"), "leave unit out");
         }
     }
@@ -190,7 +188,6 @@ impl Format {
             Format::Lines => "lines",
             Format::Csv => "csv",
             Format::Tsv => "tsv",
-            Format::Ping => "ping",
             Format::JvmGc => "jvm-gc",
         }
     }
@@ -208,11 +205,6 @@ impl Format {
         let durations = match (self, column) {
             (Format::Csv, Some(column)) => rows::read_column(file, text, b',', column, unit)?,
             (Format::Tsv, Some(column)) => rows::read_column(file, text, b'\t', column, unit)?,
-            (Format::Ping, _) => {
-                // Ping measures round trips, but a latency is one way.
-                let half = |seconds| Span::from_nanos(Span::from_seconds(seconds).nanos() / 2);
-                PingLog::read(file, text)?.round_trips().map(half).collect()
-            }
             (Format::JvmGc, _) => {
                 let pauses = PauseLog::read(file, text)?.entries;
                 pauses.iter().map(|pause| Span::from_seconds(pause.length)).collect()
@@ -266,13 +258,8 @@ impl fmt::Display for Empirical {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let count = self.durations.len();
         let plural = if count == 1 { "" } else { "s" };
-        let half = if self.format == Format::Ping { "half of " } else { "" };
-        let noun = match self.format {
-            Format::JvmGc => "pause",
-            Format::Ping => "round trip",
-            _ => "duration",
-        };
-        write!(f, "empirical, {half}{count} {noun}{plural} from ")?;
+        let noun = if self.format == Format::JvmGc { "pause" } else { "duration" };
+        write!(f, "empirical, {count} {noun}{plural} from ")?;
         match &self.column {
             Some(Column::Named(name)) => write!(f, "column {} of ", name.escape_debug())?,
             Some(Column::Numbered(number)) => write!(f, "column {number} of ")?,

@@ -308,7 +308,7 @@ const WORDS: &[(&str, &[&str])] = &[
             "{ kind = <'pareto'|'weibull'>, scale = '5ms', shape = 1.2, cap = '2s' }",
             "{ kind = 'mixture', parts = [{ weight = 9, kind = 'constant', value = '1ms' }, \
              { weight = 1, kind = 'uniform', min = '100ms', max = '2s' }] }",
-            "{ kind = 'empirical', <file = 'measured/ping.log', format = 'ping'\
+            "{ kind = 'empirical', <file = 'measured/latencies.txt'\
              |file = 'measured/pauses.csv', format = 'csv', column = 'pause_ms', unit = 'ms'> }",
         ],
     ),

@@ -98,9 +98,7 @@ fn an_invalid_column_is_reported_with_its_line() {
 
 #[test]
 fn the_description_names_the_source() {
-    let ping = "a: bytes=32 time=12ms\na: bytes=32 time<1ms\n";
     for (text, keys, line) in [
-        (ping, "format = \"ping\"", "half of 2 round trips from log"),
         ("GC(0) Pause Full 3ms", "format = \"jvm-gc\"", "1 pause from log"),
         ("1ms\n2ms\n", "", "2 durations from log"),
         ("a,b\n1ms,x\n", "format = \"csv\"\ncolumn = \"a\"", "1 duration from column a of log"),
@@ -114,19 +112,18 @@ fn the_description_names_the_source() {
 fn keys_without_meaning_in_a_format_are_refused() {
     for (keys, reason, help) in [
         (
-            "format = \"pings\"",
-            "\"pings\" is not a valid value of `format`",
-            "did you mean \"ping\"?",
+            "format = \"line\"",
+            "\"line\" is not a valid value of `format`",
+            "did you mean \"lines\"?",
         ),
         (
             "format = \"gc\"",
             "\"gc\" is not a valid value of `format`",
-            "\"lines\", \"csv\", \"tsv\", \"ping\", \"jvm-gc\"",
+            "\"lines\", \"csv\", \"tsv\", \"jvm-gc\"",
         ),
         ("format = \"csv\"", "format \"csv\" needs `column`", "write column = \"pause_ms\""),
         ("column = 2", "format \"lines\" has no columns", "format = \"csv\" or format = \"tsv\""),
-        ("format = \"ping\"\ncolumn = 2", "format \"ping\" has no columns", "leave it out"),
-        ("format = \"ping\"\nunit = \"ms\"", "format \"ping\" contains units", "leave unit out"),
+        ("format = \"jvm-gc\"\ncolumn = 2", "format \"jvm-gc\" has no columns", "leave it out"),
         (
             "format = \"jvm-gc\"\nunit = \"ms\"",
             "format \"jvm-gc\" contains units",
