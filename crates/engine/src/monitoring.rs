@@ -791,7 +791,8 @@ impl<D: Detector> FailureDetector<D> {
 
     /// Whether a reply counts even after it was reported as missed.
     pub(crate) fn counts_late_replies(&self) -> bool {
-        self.observers.policy.detector.counts_late_replies()
+        let policy = &self.observers.policy;
+        policy.accepts_late_replies || policy.detector.counts_late_replies()
     }
 
     /// The silence that is tolerated after every heartbeat, if earlier heartbeats do not matter.

@@ -419,10 +419,17 @@ impl Scenario {
         if process.needs_application() { Some(Span::ZERO) } else { process.stall_limit }
     }
 
+    /// Whether only the detector limits the wait for a reply: it waits for a time, and the user has
+    /// set no `probe_timeout`. A probe then only times out so that the next one can follow.
+    pub(crate) fn waits_for_any_reply(&self) -> bool {
+        self.topology_model().is_probe_timeout_default
+            && !self.detector.kind.implementation().counts_probes()
+    }
+
     /// The round trip time beyond which every probe fails, so that allowing more misses does not
     /// help. `None` if late replies count.
     pub fn round_trip_limit(&self) -> Option<Span> {
-        if self.detector.counts_late_replies() {
+        if self.detector.counts_late_replies() || self.waits_for_any_reply() {
             return None;
         }
         let timeout = self.heartbeat_timing().probe_timeout?;

@@ -358,6 +358,7 @@ fn monitoring_policy(scenario: &Scenario) -> MonitoringPolicy<AnyDetector<'_>> {
         at_deadline: scenario.detector.at_deadline,
         timestamp: scenario.detector.timestamp,
         max_latency: scenario.detector.cutoff.unwrap_or(Span::LONGEST),
+        accepts_late_replies: scenario.waits_for_any_reply(),
         verdict: scenario.verdict.policy.unwrap_or(VerdictPolicy::IMMEDIATE),
     }
 }

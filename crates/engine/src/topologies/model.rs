@@ -28,6 +28,8 @@ pub struct TopologyModel {
     pub has_single_observer: bool,
     /// How long an observer waits for a reply, if heartbeats are replies.
     pub probe_timeout: Option<Span>,
+    /// Whether that wait is only a default, which the user has not asked for.
+    pub is_probe_timeout_default: bool,
     /// Whether the time between probes depends on how they fail.
     pub has_irregular_probes: bool,
     /// Whether a probe also succeeds if only the machine of a crashed process answers.
@@ -63,6 +65,7 @@ impl TopologyModel {
             table_bytes: 0,
             has_single_observer: false,
             probe_timeout: None,
+            is_probe_timeout_default: false,
             has_irregular_probes: false,
             only_pings: false,
             longest_delay: None,

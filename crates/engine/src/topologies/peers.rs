@@ -13,7 +13,7 @@
 //! `number` is an index into these distances.
 //!
 //! With `direction = "push"`, a member sends heartbeats to its observers. With `"pull"`, it probes
-//! its subjects, and only then is `probe_timeout` set.
+//! its subjects, and only then is `reply_wait` set.
 
 use hbsim_base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
@@ -21,7 +21,7 @@ use hbsim_base::config::{
 use hbsim_base::units::{Span, Time, counted};
 use serde::{Deserialize, Serialize, Serializer};
 
-use super::shared::probes::Probes;
+use super::shared::probes::{Probes, usual_wait};
 use super::shared::quorum::{Quorum, QuorumState, Vote};
 use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
@@ -101,7 +101,7 @@ impl Topology for Peers {
         match timer {
             Timer::Heartbeat(due_time) => {
                 self.heartbeat_schedule.repeat_at_fixed_rate(context, due_time, Timer::Heartbeat);
-                if let Some(timeout) = self.probe_timeout {
+                if let Some(timeout) = self.reply_wait {
                     let now = context.now();
                     for number in 0..self.observers_per_member() {
                         context.send(self.subject(state, me, number), Message::Request);
@@ -312,9 +312,11 @@ hbsim_base::table! {
         /// How many observers must declare a node dead before it is dead for the cluster.
         quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),
         /// How long an observer waits for a reply; at most `interval`. Only with `"pull"`.
-        probe_timeout: Option<Span> = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
+        probe_timeout: Option<Span> = optional().above(0).or("`\"1s\"`, at most `interval`"),
+        #[serde(skip)]
+        reply_wait: Option<Span>
             => (direction == HeartbeatDirection::Pull)
-                .then_some(probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval))),
+                .then_some(probe_timeout.unwrap_or(usual_wait(heartbeat_schedule.interval))),
         #[serde(skip)]
         members: u32 => context.members?,
     }
@@ -404,7 +406,7 @@ impl Peers {
             let reason = "`observer_choice` has no effect if all members watch each other";
             table.report_unused("observer_choice", reason, "remove observer_choice");
         }
-        if self.probe_timeout.is_none() && table.has("probe_timeout") {
+        if self.reply_wait.is_none() && table.has("probe_timeout") {
             let help = "write direction = \"pull\", or remove probe_timeout";
             table.report_unused(
                 "probe_timeout",
@@ -412,7 +414,7 @@ impl Peers {
                 help,
             );
         }
-        if self.probe_timeout.is_some_and(|timeout| timeout > self.heartbeat_schedule.interval) {
+        if self.reply_wait.is_some_and(|timeout| timeout > self.heartbeat_schedule.interval) {
             let reason = "probe_timeout is longer than the interval: the next probe would start \
                 before the timeout";
             table.report("probe_timeout", reason, "make probe_timeout at most interval");
@@ -450,7 +452,7 @@ impl Shortcuts for Peers {
 
         let exchange = self.heartbeat_schedule.exchange(view.me, due_time);
         let numbers = 0..self.observers_per_member();
-        let Some(probe_timeout) = self.probe_timeout else {
+        let Some(probe_timeout) = self.reply_wait else {
             receivers.extend(numbers.map(|number| self.observer(view.state, view.me, number)));
             return Some(exchange);
         };
@@ -519,9 +521,10 @@ impl Predictable for Peers {
 
         TopologyModel {
             has_single_observer: observers == 1,
-            probe_timeout: self.probe_timeout,
+            probe_timeout: self.reply_wait,
+            is_probe_timeout_default: self.reply_wait != self.probe_timeout,
             next_heartbeat_waits_for: self
-                .probe_timeout
+                .reply_wait
                 .map_or(WaitsFor::Nothing, WaitsFor::ReplyTimeout),
             traffic: Some(TrafficPattern { replies, on_events, ..TrafficPattern::HEARTBEATS_ONLY }),
             detection: DetectionModel::Observers {

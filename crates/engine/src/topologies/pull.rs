@@ -45,7 +45,7 @@ use hbsim_base::units::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 use super::shared::monitors::{MonitorMessage, Monitors};
-use super::shared::probes::Probes;
+use super::shared::probes::{Probes, usual_wait};
 use super::{
     Cost, DueTime, EventTraffic, HeartbeatSchedule, Initiator, IntervalMode, NodePart, Predictable,
     TopologyModel, TopologyReadContext, WaitsFor,
@@ -130,7 +130,7 @@ impl Topology for Pull {
             }
             Timer::ReplyTimeout(subject, requested_at) => {
                 if let Some(&connected_at) = prober.connected_at.get(&subject) {
-                    let end = connected_at + self.probe_timeout;
+                    let end = connected_at + self.reply_wait;
                     prober.fail_probe(self, context, subject, requested_at, end);
                 }
             }
@@ -266,11 +266,12 @@ hbsim_base::table! {
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         #[serde(flatten)]
         monitors: Monitors,
-        /// How long a monitor waits for a reply. Only the detectors `unanswered` and `phi` count
-        /// later ones. The next probe waits for this one to end.
-        probe_timeout: Span = optional::<Span>().above(0)
-            .or("`\"1s\"`, at most `interval`")
-            => probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval)),
+        /// How long a monitor waits for a reply. The next probe waits for this one to end. Without
+        /// this key, only the detector `misses` ignores later replies.
+        probe_timeout: Option<Span> = optional().above(0).or("`\"1s\"`, at most `interval`"),
+        /// The same with its default.
+        #[serde(skip)]
+        pub reply_wait: Span => probe_timeout.unwrap_or(usual_wait(heartbeat_schedule.interval)),
         /// How long a monitor waits for its connection. `probe_timeout` then starts when the
         /// connection is open. Only with `connection = "per-request"`.
         pub connect_within: Option<Span> = optional().above(0).or("part of `probe_timeout`"),
@@ -338,13 +339,13 @@ impl Pull {
     /// The time from a request until its `Timer::ProbeTimeout`. A probe of a machine that is down
     /// takes this long.
     fn first_timeout(&self) -> Span {
-        self.connect_within.unwrap_or(self.probe_timeout)
+        self.connect_within.unwrap_or(self.reply_wait)
     }
 
     /// Whether the timeouts allow a probe to be open for longer than an interval at a fixed rate.
     /// If so, the next probe waits for its end.
     fn probe_can_outlast_interval(&self) -> bool {
-        let longest = self.connect_within.unwrap_or_default() + self.probe_timeout;
+        let longest = self.connect_within.unwrap_or_default() + self.reply_wait;
         self.heartbeat_schedule.schedule == IntervalMode::FixedRate
             && longest > self.heartbeat_schedule.interval
     }
@@ -412,7 +413,7 @@ impl Shortcuts for Pull {
         receivers.push(subject);
         let kind = Self::message_kind(&Message::ProbeReply(view.now));
         // With `connect_within` there are two timeouts. A reply within the shorter one meets both.
-        let timeout = Some(self.probe_timeout.min(self.first_timeout()));
+        let timeout = Some(self.reply_wait.min(self.first_timeout()));
         Some(Exchange {
             reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout }),
             interval_start: self.heartbeat_schedule.interval_start(IntervalStart::Reply),
@@ -462,10 +463,11 @@ impl Predictable for Pull {
 
         // The model has one timeout for a failed probe. With `connect_within`, either of the two
         // can expire, and the model assumes the longer one.
-        let longer_timeout = self.probe_timeout.max(self.first_timeout());
+        let longer_timeout = self.reply_wait.max(self.first_timeout());
         TopologyModel {
             has_single_observer: self.monitors.active_count() == 1 && !self.monitors.watch_monitors,
             probe_timeout: Some(longer_timeout),
+            is_probe_timeout_default: self.probe_timeout.or(self.connect_within).is_none(),
             has_irregular_probes: self.has_irregular_probes(),
             only_pings: self.answered_by == NodePart::Machine,
             retry_interval: self.retry_interval,

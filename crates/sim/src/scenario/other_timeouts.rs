@@ -78,6 +78,9 @@ pub(super) fn other_timeouts(scenario: &Scenario) -> Vec<(OtherTimeout, Span)> {
         Region,
     ] {
         let length = match (timeout, &scenario.topology) {
+            (Probe, _) if scenario.waits_for_any_reply() => None,
+            (Probe, TopologyConfig::Pull(pull)) => Some(pull.reply_wait),
+            (Probe, TopologyConfig::Peers(_)) => scenario.heartbeat_timing().probe_timeout,
             (Reconnection, _) if connections.gives_up_on_late_reply => {
                 Some(connections.reconnect_after)
             }

@@ -101,7 +101,7 @@ pub(super) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
     let median_round_trip = 2.0 * median_latency;
     if let Some(timeout) = scenario.heartbeat_timing().probe_timeout
         && median_round_trip > timeout.seconds()
-        && !scenario.detector.counts_late_replies()
+        && scenario.round_trip_limit().is_some()
     {
         warnings.push(format!(
             "the probe_timeout of {timeout} is shorter than most round trips: living nodes \

@@ -47,6 +47,7 @@ impl RateLimitTest {
             at_deadline: AtDeadline::Late,
             timestamp: HeartbeatTimestamp::Arrival,
             max_latency: Span::LONGEST,
+            accepts_late_replies: false,
             verdict,
         };
         let watches = Watches::group(5..6, 0..5);

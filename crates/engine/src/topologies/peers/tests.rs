@@ -15,6 +15,7 @@ fn config(direction: HeartbeatDirection, quorum: u32) -> Peers {
         direction,
         quorum: Quorum { size: quorum, repeat_interval: Span::SECOND },
         probe_timeout,
+        reply_wait: probe_timeout,
         members: 5,
     }
 }

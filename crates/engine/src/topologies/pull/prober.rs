@@ -166,7 +166,7 @@ impl Prober {
                     && let Some(probes) = self.probes.get(index as usize)
                 {
                     self.connected_at.insert(peer, now);
-                    let expires_at = (now + config.probe_timeout).just_after();
+                    let expires_at = (now + config.reply_wait).just_after();
                     context.wake_at(expires_at, Timer::ReplyTimeout(peer, probes.last_sent()));
                 }
             }

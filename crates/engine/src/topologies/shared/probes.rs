@@ -5,7 +5,12 @@
 //! probes at 1 s, 2 s and 3 s, the reply to the second leaves only the third open. When the first
 //! one times out later, `close` returns false, and it does not count as missed.
 
-use hbsim_base::units::Time;
+use hbsim_base::units::{Span, Time};
+
+/// How long a probe stays open without a `probe_timeout`. One second is the default of Kubernetes.
+pub(crate) fn usual_wait(interval: Span) -> Span {
+    Span::SECOND.min(interval)
+}
 
 /// The probes that an observer has sent to one subject. A reply, a refused connection or a timeout
 /// closes a probe and all earlier ones.

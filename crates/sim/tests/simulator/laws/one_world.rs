@@ -33,3 +33,21 @@ fn tcp_waits_for_a_round_trip_before_it_sends_again() {
         assert_within(&five_nodes(fault, &tcp), FalsePositives, stated..=stated);
     }
 }
+
+/// No node is silent for more than 7 s, but each pause makes a reply late.
+#[test]
+fn a_late_reply_is_a_sign_of_life_unless_the_scenario_says_otherwise() {
+    let pause = "{ kind = 'pause', nodes = 'n0', at = '59.9s', for = '2s' }";
+    for kind in ["'pull'", "'peers',direction='pull'"] {
+        let topology = format!("topology={{kind={kind},interval='5s',phase='aligned'}}");
+        for (change, is_evicted) in [
+            ("seed=1", false),
+            ("detector={kind='chen',margin='4s'}", false),
+            ("topology.probe_timeout=1s", true),
+            ("detector={kind='misses',misses=1}", true),
+        ] {
+            let results = five_nodes(pause, &[&topology, "detector.timeout=9s", change]);
+            assert_eq!(results.total(FalsePositives) > 0.0, is_evicted, "{kind}, {change}");
+        }
+    }
+}
