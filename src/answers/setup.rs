@@ -176,6 +176,7 @@ fn other_timeout_text(scenario: &Scenario, timeout: OtherTimeout, length: Span) 
         }
         OtherTimeout::Probe => format!("A probe fails after {time} without a reply"),
         OtherTimeout::Connection => format!("Its connection must be open within {time}"),
+        OtherTimeout::Request => format!("The connection of a heartbeat is closed after {time}"),
         OtherTimeout::Acknowledgement => {
             format!("A node waits up to {time} for an acknowledgement")
         }

@@ -514,6 +514,14 @@ impl Scenario {
             && self.topology_properties().process.host_message.is_none()
     }
 
+    /// Whether each heartbeat has its own connection, which no stated timeout closes before the next
+    /// heartbeat does.
+    pub(crate) fn next_request_ends_wait(&self) -> bool {
+        self.network.connections().is_per_request
+            && !matches!(self.topology, TopologyConfig::Lease(_))
+            && (self.heartbeat_timing().probe_timeout.is_none() || self.waits_for_any_reply())
+    }
+
     /// The size of the largest message without faults, and the number of its packets.
     pub fn message_size(&self) -> (u64, u64) {
         let bytes = self.topology_properties().heartbeats.bytes + self.topology_model().table_bytes;

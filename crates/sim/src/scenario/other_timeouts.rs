@@ -15,6 +15,8 @@ pub enum OtherTimeout {
     Probe,
     /// The wait for the connection of a probe.
     Connection,
+    /// The life of a connection that carries a single heartbeat.
+    Request,
     /// The wait for the acknowledgement of a heartbeat.
     Acknowledgement,
     /// The attempts to renew a lease.
@@ -39,6 +41,7 @@ impl OtherTimeout {
         match self {
             OtherTimeout::Probe => "topology.probe_timeout",
             OtherTimeout::Connection => "topology.connect_within",
+            OtherTimeout::Request => "topology.interval",
             OtherTimeout::Acknowledgement => "topology.ack_timeout",
             OtherTimeout::Renewal => "topology.renew_deadline",
             OtherTimeout::Reconnection => "network.reconnect_after",
@@ -68,6 +71,7 @@ pub(super) fn other_timeouts(scenario: &Scenario) -> Vec<(OtherTimeout, Span)> {
     for timeout in [
         Probe,
         Connection,
+        Request,
         Acknowledgement,
         Renewal,
         Reconnection,
@@ -85,6 +89,7 @@ pub(super) fn other_timeouts(scenario: &Scenario) -> Vec<(OtherTimeout, Span)> {
                 Some(connections.reconnect_after)
             }
             (Region, TopologyConfig::Hierarchical(hierarchy)) => hierarchy.region_timeout(),
+            (Request, _) if !scenario.next_request_ends_wait() => None,
             (Takeover, _) if !has_standby => None,
             _ => of_topology(timeout),
         };

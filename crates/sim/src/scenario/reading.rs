@@ -9,12 +9,12 @@ use std::path::Path;
 
 use hbsim_base::config::{Document, FileLoader, Table, TableReader};
 use hbsim_base::error::printable;
-use hbsim_base::units::Span;
+use hbsim_base::units::{MinMax, Span, short_duration};
 use hbsim_engine::clients::{Actions, Clients, ClientsReadContext};
 use hbsim_engine::detectors::{DetectorConfig, DetectorKind, HeartbeatTiming, Timeout};
 use hbsim_engine::faults::{FaultConfig, FaultReadContext};
 use hbsim_engine::protocol::{Cluster, Properties};
-use hbsim_engine::topologies::{TopologyConfig, TopologyReadContext};
+use hbsim_engine::topologies::{IntervalMode, TopologyConfig, TopologyReadContext};
 
 use super::short_names::{items_at, text_at};
 use super::top_level::ScenarioKeys;
@@ -126,7 +126,7 @@ pub(super) fn read_scenario(
 
     let ScenarioKeys { name, about, notice, r#try, evidence, seed, duration, warmup, replications } =
         keys?;
-    Some(Scenario {
+    let scenario = Scenario {
         name,
         about: about.0,
         notice: notice.0,
@@ -154,7 +154,68 @@ pub(super) fn read_scenario(
         files: Vec::new(),
         side_effects: document.notes.clone(),
         left_out: document.left_out.clone(),
-    })
+    };
+    if !table.has_errors() {
+        check_jitter(&scenario, table);
+        check_connection_per_request(&scenario, table);
+    }
+    Some(scenario)
+}
+
+/// Two detectors need sequence numbers, which they derive from the times of sending. That fails if a
+/// heartbeat can be half an interval off the schedule of the last ones.
+fn check_jitter(scenario: &Scenario, table: &TableReader<'_>) {
+    const WIDEST_AT_FIXED_RATE: f64 = 0.5;
+    /// With a fixed delay, the jitter of the last eight heartbeats can add up.
+    const MOST_WITH_FIXED_DELAY: f64 = 0.06;
+
+    let detector = &scenario.detector.kind;
+    if !matches!(detector, DetectorKind::Chen(_) | DetectorKind::Bertier(_)) {
+        return;
+    }
+    let schedule = scenario.topology_model().heartbeat_schedule;
+    let Some(MinMax { min, max }) = schedule.jitter else { return };
+    let (jitter, limit) = match schedule.schedule {
+        IntervalMode::FixedRate => ((max - min) / 2.0, WIDEST_AT_FIXED_RATE / 2.0),
+        IntervalMode::FixedDelay => (max.max(-min), MOST_WITH_FIXED_DELAY),
+    };
+    if jitter > limit {
+        let kind = detector.kind();
+        let reason =
+            format!("with so much jitter, the detector \"{kind}\" would miscount the heartbeats");
+        let help = format!("write at most jitter = [-{limit}, {limit}], or use another detector");
+        table.report("topology.jitter", reason, help);
+    }
+}
+
+/// A new request ends the connection of the last one. That must not act as a second, shorter timeout.
+fn check_connection_per_request(scenario: &Scenario, table: &TableReader<'_>) {
+    if !scenario.next_request_ends_wait() {
+        return;
+    }
+    let usual = scenario.usual_round_trip();
+    let mut round_trip = usual;
+    for fault in scenario.own_faults() {
+        if let FaultConfig::Degrade(degrade) = fault {
+            let slower = usual.scaled(degrade.latency_factor) + degrade.added_latency.times(2);
+            round_trip = round_trip.max(slower);
+        }
+    }
+
+    let model = scenario.topology_model();
+    let handshake = if scenario.has_handshakes() { round_trip } else { Span::ZERO };
+    let (request, limit) = match model.probe_timeout {
+        Some(_) => (round_trip, "set topology.probe_timeout"),
+        None => (round_trip.fraction(0.5), "use a longer interval"),
+    };
+    if handshake + request > model.heartbeat_schedule.interval_range().min {
+        let reason = format!(
+            "a heartbeat with its own connection can take {}, but hbsim closes that connection \
+             when the next one is due",
+            short_duration((handshake + request).seconds())
+        );
+        table.report("network.connection", reason, format!("write \"lasting\", or {limit}"));
+    }
 }
 
 /// The topology depends on a few keys of tables that are read later, and so looks into `document`.
