@@ -147,7 +147,7 @@ fn worst_dead_node(scenario: &Scenario, workers: Workers<'_>) -> Result<Option<D
         let crashes = results.total(Metric::Crashes);
         if crashes > 0.0 {
             let undetected = results.total(Metric::Undetected) / crashes;
-            dead_nodes.push(DeadNode { node, role: role_name(role).to_owned(), undetected });
+            dead_nodes.push(DeadNode { node, role: role.noun().to_owned(), undetected });
         }
     }
     Ok(dead_nodes.into_iter().max_by(|one, other| one.undetected.total_cmp(&other.undetected)))
@@ -171,13 +171,4 @@ fn simulate(
 /// comparison. [`Runner::new`] only chooses that for several cells, but this plan can have one.
 pub(crate) fn preview(plan: &Plan, runs: u32) -> Runner<'_> {
     Runner { preview: Some(runs), tolerates_oversized_messages: true, ..Runner::new(plan) }
-}
-
-fn role_name(role: NodeRole) -> &'static str {
-    match role {
-        NodeRole::Member => "member",
-        NodeRole::Monitor => "monitor",
-        NodeRole::Coordinator => "coordinator",
-        NodeRole::Global => "global monitor",
-    }
 }

@@ -81,7 +81,7 @@ pub(crate) struct Alternative {
     /// Sentences about what the real system does differently.
     omissions: Vec<String>,
     /// What was left out of its scenario.
-    left_out_text: Option<String>,
+    inactive_text: Option<String>,
     goals: Vec<ExpectationResult>,
     estimates: Vec<(Metric, Estimate)>,
 }
@@ -116,7 +116,7 @@ impl Alternative {
             finding: summary.findings.first().copied(),
             burst_sentence: summary.burst_sentence.clone(),
             omissions: summary.omission_sentences(),
-            left_out_text: summary.left_out_text.clone(),
+            inactive_text: summary.inactive_text.clone(),
             goals: summary.goals.clone(),
             estimates,
         }
@@ -183,7 +183,7 @@ impl Alternative {
         let misses = (self.goals.len() > 1 && !names.is_empty())
             .then(|| format!("misses {}", names.join(", ")));
         let notes =
-            [self.why_no_result.as_deref(), mark, misses.as_deref(), self.left_out_text.as_deref()];
+            [self.why_no_result.as_deref(), mark, misses.as_deref(), self.inactive_text.as_deref()];
         Vec::from_iter(notes.into_iter().flatten()).join("; ")
     }
 

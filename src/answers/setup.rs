@@ -30,6 +30,9 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
     for (timeout, length) in scenario.other_timeouts() {
         text += &format!(" {}.", other_timeout_text(scenario, timeout, length));
     }
+    if let Some(sides) = sides_text(scenario) {
+        text += &format!(" {}.", capitalised(&sides));
+    }
     text + &evidence_text(scenario)
 }
 
@@ -97,6 +100,37 @@ pub(super) fn places_text(scenario: &Scenario) -> Option<String> {
     }
     places.sort();
     (regions.len() > 1 && !places.is_empty()).then(|| places.join(", "))
+}
+
+/// On which side of a partition the machines stand that its groups do not name.
+pub(super) fn sides_text(scenario: &Scenario) -> Option<String> {
+    let cluster = scenario.cluster();
+    let mut partitions = Vec::new();
+    for (position, fault) in scenario.faults.iter().enumerate() {
+        let FaultConfig::Partition(partition) = fault else { continue };
+        let mut sides = Vec::new();
+        for (nodes, group) in partition.places() {
+            let mut machines = Vec::new();
+            for role in NodeRole::ALL {
+                let count = cluster.count_in(nodes, role);
+                let noun = if scenario.topology.kind() == "lease" { "store" } else { role.noun() };
+                match count {
+                    0 => (),
+                    1 if cluster.range(role).len() == 1 => machines.push(format!("the {noun}")),
+                    _ => machines.push(counted(count.into(), noun)),
+                }
+            }
+            sides.push(format!("{} on the side of {group}", list_text(&machines)));
+        }
+        if !sides.is_empty() {
+            partitions.push(format!(
+                "{} has {}",
+                scenario.fault_name(position),
+                sides.join(", and ")
+            ));
+        }
+    }
+    (!partitions.is_empty()).then(|| partitions.join("; "))
 }
 
 /// What a preset is based on, as a further sentence.

@@ -45,8 +45,8 @@ pub struct Summary {
     /// What the real system does but its preset does not simulate, as far as these results depend
     /// on it.
     pub(super) preset_omissions: Vec<Omission>,
-    /// Names the faults and keys of the file that no longer apply after the user's options.
-    pub(crate) left_out_text: Option<String>,
+    /// Names the faults and keys of the file that do not act in this scenario.
+    pub(crate) inactive_text: Option<String>,
     /// The digest of all runs.
     pub(crate) digest: Digest,
 }
@@ -92,7 +92,7 @@ impl Summary {
         let summary = Summary {
             longest_without_verdict,
             constant_counts: Metric::ALL.iter().copied().filter(is_constant).collect(),
-            left_out_text: scenario.left_out_text(),
+            inactive_text: scenario.inactive_text(),
             preset_omissions: scenario.omissions(has_restart_loop),
             setting: setting_cells(scenario),
             findings: Finding::all_in(scenario, records, &estimates),
@@ -175,7 +175,7 @@ impl Summary {
             Low(metric) => number_cell(interval(metric).map(|ends| ends.low)),
             High(metric) => number_cell(interval(metric).map(|ends| ends.high)),
             FirstFinding => self.findings.first().map_or("", |finding| finding.mark()).to_owned(),
-            Note => self.left_out_text.clone().unwrap_or_default(),
+            Note => self.inactive_text.clone().unwrap_or_default(),
             Goals => Grade::of_all(&self.goals).map_or("", Grade::name).to_owned(),
             RunsDigest => self.digest(),
         }));

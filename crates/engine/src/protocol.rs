@@ -33,10 +33,10 @@ pub(crate) use exchange::{ClusterView, Exchange, RoundTimes};
 pub use fault::Fault;
 pub(crate) use fault::FaultContext;
 pub(crate) use fault_effect::{
-    BlockedDirection, FaultId, NetworkPartition, PauseEffect, ProcessPart, ResumeOrder,
+    BlockedDirection, NetworkPartition, PauseEffect, ProcessPart, ResumeOrder,
 };
 pub use fault_effect::{
-    Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope,
+    Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultId, FaultTarget, PauseScope,
 };
 pub use followed::FollowedMembers;
 pub use latency::Latency;

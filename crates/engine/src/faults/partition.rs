@@ -3,34 +3,36 @@
 //!
 //! The nodes on one *side* still reach each other. A scenario can name the sides in three ways:
 //!
-//! - `groups = ["n0..n4", "n5..n9"]` makes each group a side. Nodes in no group reach everybody.
+//! - `groups = ["n0..n4", "n5..n9"]` makes each group a side. If they contain all members, the whole
+//!   network is split, so monitors get a side, too. Otherwise, nodes in no group reach everybody.
 //! - `isolate = "n0..n4"` makes these nodes one side, and all others the second side.
 //! - `channel = "backup"` alone is short for isolating every node on that channel.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use hbsim_base::config::{
-    FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
+    FromValue, Keyword, MAX_COUNT, TableReader, Value, ValueKind, ValuePosition, ValueType,
+    default, optional,
 };
 use hbsim_base::units::{Span, Time};
 use serde::Serialize;
 
-use super::selector::{example_of_groups, selector_type};
+use super::selector::{example_of_groups, merge_ranges, selector_type};
 use super::{
     AffectedLinks, Channel, EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, NodeSet, Target,
     all_nodes,
 };
-use crate::protocol::cluster::Region;
 use crate::protocol::{
     BlockedDirection, Cluster, Fault, FaultContext, FaultEffect, FaultEvent, NetworkPartition,
-    NodeId,
+    NodeId, NodeRole,
 };
 
 hbsim_base::table! {
     /// Some nodes cannot reach others.
     pub struct Partition(context: FaultReadContext<'_>) {
-        /// Two or more groups of nodes that cannot reach each other. Nodes in no group reach all
-        /// others. One group can be `"leader"`.
+        /// Two or more groups of nodes that cannot reach each other. One group can be
+        /// `"leader"`.
         groups: Option<Groups> = optional().such_as("[\"n0..n4\", [\"n5..n9\", \"m0\"]]"),
         /// Nodes that are cut off from all others. A set such as `"n0..n9"` is isolated as one
         /// group.
@@ -43,6 +45,9 @@ hbsim_base::table! {
         channel: Option<Channel> = optional().such_as("backup").or("all channels"),
         #[serde(flatten)]
         pub(super) timing: FaultTiming,
+        /// For each group, the monitors and coordinators that stand with it without being named.
+        #[serde(skip)]
+        placed: Vec<Vec<Range<u32>>> => Vec::new(),
     }
     one_of [groups] or [isolate] or [channel] or [groups channel] or [isolate channel];
     check Partition::complete_and_check;
@@ -63,7 +68,7 @@ impl Fault for Partition {
             // The side of the leader stays empty. The engine fills it when the fault starts.
             _ => {
                 let sides = self.sides().iter().map(|side| side.fixed_set().to_vec());
-                (sides.collect(), self.sides().iter().find(|side| side.is_leader()))
+                (self.with_placed(sides), self.sides().iter().find(|side| side.is_leader()))
             }
         };
 
@@ -79,7 +84,8 @@ impl Fault for Partition {
     }
 
     fn affects_observers(&self, cluster: &Cluster) -> bool {
-        self.sides().iter().any(|side| side.includes_observer(cluster))
+        self.places().next().is_some()
+            || self.sides().iter().any(|side| side.includes_observer(cluster))
     }
 }
 
@@ -88,6 +94,10 @@ impl Partition {
         if self.groups.is_none() {
             // If only a channel is named, every node is isolated on it.
             self.isolate.get_or_insert_with(Target::all_at_once);
+        }
+
+        if self.groups.is_some() && !self.leaves_members_out(context.cluster) {
+            self.place_observers(context);
         }
 
         let group_count = self.sides().len();
@@ -121,7 +131,7 @@ impl Partition {
 
     /// The links on which the partition can block messages.
     pub(super) fn blocked_links(&self, cluster: Cluster) -> Vec<AffectedLinks> {
-        let mut sides = Vec::from_iter(self.sides().iter().map(|side| side.candidates(cluster)));
+        let mut sides = self.with_placed(self.sides().iter().map(|side| side.candidates(cluster)));
         if self.isolate.is_some() {
             // The isolated nodes may be chosen at random, so any node can be on the other side.
             sides.push(all_nodes(cluster));
@@ -141,48 +151,72 @@ impl Partition {
         links
     }
 
-    /// The monitors and other non-members that the user has probably forgotten: they are in no
-    /// group, and therefore reach all groups. There are none with `isolate`, or if the groups are
-    /// whole regions, because then the other observers are left out on purpose.
-    pub fn observers_in_no_group(
-        &self,
-        cluster: &Cluster,
-        regions: &[Region],
-    ) -> impl Iterator<Item = NodeId> {
-        let can_be_forgotten = self.groups.is_some() && !self.groups_are_regions(regions);
-        let observers = cluster.members..cluster.nodes();
-        observers.filter(move |node| can_be_forgotten && !self.is_in_group(*node)).map(NodeId)
+    /// Whether some members are in no group, so that it only breaks some links.
+    pub fn leaves_members_out(&self, cluster: Cluster) -> bool {
+        let in_groups =
+            self.sides().iter().map(|group| cluster.count_in(group.fixed_set(), NodeRole::Member));
+        self.groups.is_some() && in_groups.sum::<u32>() < cluster.members
     }
 
-    /// Whether there are regions, and each is wholly inside or wholly outside the groups.
-    fn groups_are_regions(&self, regions: &[Region]) -> bool {
-        let is_in_group = |node| self.is_in_group(node);
-        let is_undivided = |region: &Region| {
-            let mut machines = region.machines.iter().cloned().flatten();
-            machines.clone().all(is_in_group) || !machines.any(is_in_group)
-        };
-        !regions.is_empty() && regions.iter().all(is_undivided)
-    }
-
-    fn is_in_group(&self, node: u32) -> bool {
-        self.sides().iter().flat_map(Target::fixed_set).any(|range| range.contains(&node))
-    }
-
-    /// The value for `groups` with `others` added to the first group of named nodes.
-    pub fn groups_with(&self, others: &[String]) -> String {
-        // The leader must be alone in its group.
-        let extended_group = self.sides().iter().position(|group| !group.is_leader());
-
-        let mut groups = Vec::new();
-        for (number, group) in self.sides().iter().enumerate() {
-            let mut names = group.names.clone();
-            if Some(number) == extended_group {
-                names.extend_from_slice(others);
-            }
-            let quoted = format!("\"{}\"", names.join("\", \""));
-            groups.push(if names.len() == 1 { quoted } else { format!("[{quoted}]") });
+    /// Gives a side to each machine that the topology has added, and that no group names.
+    fn place_observers(&mut self, context: &FaultReadContext<'_>) {
+        let cluster = context.cluster;
+        // An invalid topology has a made-up, huge number of nodes.
+        if cluster.monitors > MAX_COUNT {
+            return;
         }
-        format!("[{}]", groups.join(", "))
+        let mut monitors = cluster.range(NodeRole::Monitor).chain(cluster.range(NodeRole::Global));
+        let without_regions = monitors
+            .find_map(|monitor| self.group_of(monitor))
+            .unwrap_or_else(|| self.group_with_most_of(&cluster.range(NodeRole::Member)));
+
+        let mut placed = vec![Vec::new(); self.sides().len()];
+        for node in (cluster.members..cluster.nodes()).filter(|node| self.group_of(*node).is_none())
+        {
+            let mut regions = context.regions.unwrap_or_default().iter();
+            let group = match regions.find(|region| region.contains(NodeId(node))) {
+                // The members of a region come first.
+                Some(region) => self.group_with_most_of(&region.machines[0]),
+                None => without_regions,
+            };
+            placed[group].push(node..node + 1);
+        }
+        self.placed = placed.into_iter().map(merge_ranges).collect();
+    }
+
+    fn group_of(&self, node: u32) -> Option<usize> {
+        self.sides()
+            .iter()
+            .position(|group| group.fixed_set().iter().any(|nodes| nodes.contains(&node)))
+    }
+
+    /// In a tie, the group with the last of these members wins, so the order of the groups does not
+    /// matter.
+    fn group_with_most_of(&self, members: &Range<u32>) -> usize {
+        let count_and_end = |group: &usize| {
+            let parts = self.sides()[*group]
+                .fixed_set()
+                .iter()
+                .map(|nodes| nodes.start.max(members.start)..nodes.end.min(members.end))
+                .filter(|part| !part.is_empty());
+            parts.fold((0, 0), |(count, _), part| (count + part.len(), part.end))
+        };
+        (0..self.sides().len()).max_by_key(count_and_end).expect("there are groups")
+    }
+
+    fn with_placed(&self, named: impl Iterator<Item = Vec<Range<u32>>>) -> Vec<Vec<Range<u32>>> {
+        let mut sides = Vec::from_iter(named);
+        for (side, placed) in sides.iter_mut().zip(&self.placed) {
+            *side = merge_ranges([&side[..], placed].concat());
+        }
+        sides
+    }
+
+    /// The machines that got a side without being named, each with the first name in its group.
+    pub fn places(&self) -> impl Iterator<Item = (&[Range<u32>], &str)> {
+        let all = self.placed.iter().zip(self.sides());
+        all.filter(|(nodes, _)| !nodes.is_empty())
+            .map(|(nodes, group)| (&nodes[..], &group.names[0][..]))
     }
 }
 

@@ -226,7 +226,7 @@ fn draw_members(count: u32, round: u64, context: &FaultContext) -> Vec<FaultTarg
 }
 
 /// Merges overlapping and adjacent ranges.
-fn merge_ranges(mut ranges: Vec<Range<u32>>) -> Vec<Range<u32>> {
+pub(super) fn merge_ranges(mut ranges: Vec<Range<u32>>) -> Vec<Range<u32>> {
     ranges.sort_unstable_by_key(|range| range.start);
     let mut merged: Vec<Range<u32>> = Vec::new();
     for range in ranges {

@@ -83,6 +83,16 @@ pub enum NodeRole {
 }
 
 impl NodeRole {
+    /// What a sentence calls a node with this role.
+    pub fn noun(self) -> &'static str {
+        match self {
+            NodeRole::Member => "member",
+            NodeRole::Monitor => "monitor",
+            NodeRole::Coordinator => "coordinator",
+            NodeRole::Global => "global monitor",
+        }
+    }
+
     /// All roles, in the order in which nodes are numbered.
     pub const ALL: [NodeRole; 4] =
         [NodeRole::Member, NodeRole::Monitor, NodeRole::Coordinator, NodeRole::Global];

@@ -14,37 +14,47 @@ use super::Scenario;
 type Route = [Range<u32>; 2];
 
 pub(super) fn unused_link_warnings(scenario: &Scenario) -> Vec<String> {
-    let routes = routes(scenario);
-    let kind = scenario.topology.kind();
-    let is_used = |from: &[Range<u32>], to: &[Range<u32>]| {
-        routes.iter().any(|route| leads_from_to(route, from, to))
-    };
-    let warning_about =
-        |what: String| format!("{what} has no effect, because {kind} sends no message that way");
-
     let mut warnings = Vec::new();
     if scenario.network.between_regions.is_some() && scenario.network.regions.len() < 2 {
         warnings.push(
             "`between_regions` has no effect without several regions in [cluster]".to_owned(),
         );
     }
+    let kind = scenario.topology.kind();
+    for name in unused_links_and_faults(scenario) {
+        warnings.push(format!("{name} has no effect, because {kind} sends no message that way"));
+    }
+    warnings
+}
+
+/// The names of the links and faults that affect no message.
+pub(super) fn unused_links_and_faults(scenario: &Scenario) -> Vec<String> {
+    let routes = routes(scenario);
+    let is_used = |from: &[Range<u32>], to: &[Range<u32>]| {
+        routes.iter().any(|route| leads_from_to(route, from, to))
+    };
+
+    let mut names = Vec::new();
     for (position, link) in scenario.network.links.iter().enumerate() {
         if !is_used(&link.from.ranges(), &link.to.ranges()) {
-            warnings.push(warning_about(format!("network.links.{position}")));
+            names.push(format!("network.links.{position}"));
         }
     }
     for (position, fault) in scenario.own_faults().iter().enumerate() {
         // A partition can also keep clients from their nodes.
-        if matches!(fault, FaultConfig::Partition(_)) && scenario.clients.is_some() {
+        if let FaultConfig::Partition(partition) = fault
+            && !partition.leaves_members_out(scenario.cluster())
+            && scenario.clients.is_some()
+        {
             continue;
         }
         if let Some(affected) = fault.affected_links(scenario.cluster())
             && !affected.iter().any(|links| is_used(&links.senders, &links.receivers))
         {
-            warnings.push(warning_about(scenario.fault_name(position)));
+            names.push(scenario.fault_name(position));
         }
     }
-    warnings
+    names
 }
 
 /// The ways on which the topology may send messages.

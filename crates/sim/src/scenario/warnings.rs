@@ -5,9 +5,9 @@
 
 use hbsim_base::units::Span;
 use hbsim_engine::detectors::SilenceStart;
-use hbsim_engine::faults::{FaultConfig, FaultTiming, Partition};
+use hbsim_engine::faults::{FaultConfig, FaultTiming};
 use hbsim_engine::monitoring::{AtDeadline, PauseGuard};
-use hbsim_engine::protocol::{Latency, NodeRole};
+use hbsim_engine::protocol::Latency;
 use hbsim_engine::topologies::TopologyConfig;
 
 use super::Scenario;
@@ -294,43 +294,9 @@ fn fault_warning(scenario: &Scenario, fault: &FaultConfig) -> Option<String> {
         FaultConfig::Surge(_) if !can_overload => {
             "a surge overloads no node, unless [clients] has a rate, a capacity and a backlog"
         }
-        FaultConfig::Partition(partition) => return ungrouped_warning(scenario, partition),
         _ => return None,
     };
     Some(warning.to_owned())
-}
-
-/// Warns if a partition leaves observers out of all its groups, so that it does not affect them.
-fn ungrouped_warning(scenario: &Scenario, partition: &Partition) -> Option<String> {
-    let cluster = scenario.cluster();
-    let observers =
-        Vec::from_iter(partition.observers_in_no_group(&cluster, &scenario.network.regions));
-    let (is_or_are, it_or_them) = match observers.len() {
-        0 => return None,
-        1 => ("is", "it"),
-        _ => ("are", "them"),
-    };
-
-    // Consecutive nodes of one role share a name, such as `m1..m3` or `monitors`.
-    let mut names = Vec::new();
-    for nodes in observers.chunk_by(|&a, &b| a.0 + 1 == b.0 && cluster.role(a) == cluster.role(b)) {
-        let first = nodes[0];
-        let range = first.0..first.0 + nodes.len() as u32;
-        let role = cluster.role(first);
-        let is_whole_role = nodes.len() > 1 && range == cluster.range(role);
-        names.push(match role {
-            NodeRole::Monitor if is_whole_role => "monitors".to_owned(),
-            NodeRole::Coordinator if is_whole_role => "coordinators".to_owned(),
-            NodeRole::Global if is_whole_role => "globals".to_owned(),
-            _ => scenario.range_name(&range),
-        });
-    }
-    Some(format!(
-        "{} {is_or_are} in no group of the partition and can reach all nodes: add \
-         {it_or_them} to a group, such as groups = {}",
-        names.join(", "),
-        partition.groups_with(&names)
-    ))
 }
 
 /// Whether a partition usually lasts so long that the members of SWIM have stopped contacting the
@@ -421,66 +387,6 @@ mod tests {
         ] {
             let warnings = warnings_with(line, &format!("kind = '{kind}'"), fault).concat();
             assert_eq!(warnings.contains("sends no message"), is_expected, "{kind} {line} {fault}");
-        }
-    }
-
-    #[test]
-    fn an_observer_outside_all_partition_groups_causes_a_warning() {
-        let groups = |groups: &str| format!("kind = 'partition'\ngroups = {groups}");
-        let eu = "\"n0..n3\"";
-        let us = "\"n4..n9\"";
-        for (topology, fault, ungrouped) in [
-            (
-                "kind = 'centralized'",
-                groups("['n0..n3', 'n4..n9']"),
-                Some(("m0 is", format!("[[{eu}, \"m0\"], {us}]"))),
-            ),
-            (
-                "kind = 'centralized', monitors = 4",
-                groups("['n0', ['n1', 'm0', 'm2']]"),
-                Some((
-                    "m1, m3 are",
-                    "[[\"n0\", \"m1\", \"m3\"], [\"n1\", \"m0\", \"m2\"]]".to_owned(),
-                )),
-            ),
-            (
-                "kind = 'centralized', monitors = 3",
-                groups("['n0', ['n1', 'm0']]"),
-                Some(("m1..m2 are", "[[\"n0\", \"m1..m2\"], [\"n1\", \"m0\"]]".to_owned())),
-            ),
-            ("kind = 'centralized', monitors = 3", groups("['n0', ['n1', 'monitors']]"), None),
-            (
-                "kind = 'hierarchical'",
-                groups("['n0..n3', 'n4..n9']"),
-                Some(("coordinators, g0 are", format!("[[{eu}, \"coordinators\", \"g0\"], {us}]"))),
-            ),
-            ("kind = 'hierarchical'", groups("['n0..n3', ['globals', 'coordinators']]"), None),
-            ("kind = 'hierarchical'", groups("['region:eu', 'region:us']"), None),
-            ("kind = 'peers'", groups("['n0', 'n1']"), None),
-            ("kind = 'centralized'", "kind = 'partition'\nisolate = 'n3'".to_owned(), None),
-        ] {
-            let mut warnings_found = warnings(topology, &fault);
-            // Without the observers, a partition may also separate nobody who talks.
-            warnings_found.retain(|warning| ungrouped.is_none() || !warning.contains("no effect"));
-            let Some((who, help)) = ungrouped else {
-                assert!(warnings_found.is_empty(), "{topology}, {fault}: {warnings_found:?}");
-                continue;
-            };
-            assert_eq!(warnings_found.len(), 1, "{topology}, {fault}: {warnings_found:?}");
-            assert!(
-                warnings_found[0].starts_with(&format!("{who} in no group")),
-                "{warnings_found:?}"
-            );
-            assert!(
-                warnings_found[0].ends_with(&format!("such as groups = {help}")),
-                "{warnings_found:?}"
-            );
-            let written = help.replace('"', "'");
-            assert_eq!(
-                warnings(topology, &groups(&written)),
-                Vec::<String>::new(),
-                "the suggested groups cause no warning"
-            );
         }
     }
 

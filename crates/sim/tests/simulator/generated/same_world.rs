@@ -1,12 +1,19 @@
 //! A scenario that gets another topology keeps its world.
 
+use std::collections::BTreeMap;
+
 use hbsim_base::config::{Document, InputFiles};
 use hbsim_base::units::Time;
 use hbsim_engine::faults::plan_all;
-use hbsim_engine::protocol::{FaultEffect, FaultEvent, FaultTarget, NodeRole, RandomStreams};
+use hbsim_engine::network::Partitions;
+use hbsim_engine::protocol::{
+    FaultEffect, FaultEvent, FaultId, FaultTarget, NodeId, NodeRole, RandomStreams,
+};
 use hbsim_sim::scenario::{Scenario, TriedKinds, change_kinds};
 use hbsim_test_support::generated::{Generated, for_each_scenario};
 use hbsim_test_support::project;
+
+const KINDS: [&str; 6] = ["centralized", "pull", "gossip", "swim", "hierarchical", "leader"];
 
 /// A fault of an observer comes before these, and the faults of the conditions after them.
 const RANDOM_FAULTS: &str = "faults = [
@@ -58,7 +65,6 @@ fn faults_of(role: NodeRole, scenario: &Scenario) -> Vec<(Time, Option<Time>, u3
 
 #[test]
 fn all_topologies_get_the_same_crashes_and_pauses_of_their_members() {
-    const KINDS: [&str; 6] = ["centralized", "pull", "gossip", "swim", "hierarchical", "leader"];
     let compared = for_each_scenario(0..60, with_fault_of_observer, |generated| {
         let expected = faults_of(NodeRole::Member, &generated.scenario);
         let variants = KINDS.iter().filter_map(|kind| with_topology(&generated.text(), kind));
@@ -78,6 +84,82 @@ fn all_topologies_get_the_same_crashes_and_pauses_of_their_members() {
             assert_eq!(faults_of(NodeRole::Member, &repeated), expected);
         }
         variants.len()
+    });
+    assert!(compared.iter().sum::<usize>() > 4 * compared.len());
+}
+
+/// Adds faults of the network in several spellings. The first splits all members.
+fn with_faults_of_network(seed: u64) -> Generated {
+    let generated = Generated::anywhere(seed);
+    let last = generated.scenario.cluster().members - 1;
+    let cut = seed as u32 % last.max(1);
+    let faults = format!(
+        "faults = [
+        {{ kind = 'partition', groups = ['n0..n{cut}', 'n{}..n{last}'], mtbf = '20s', for = '3s' }},
+        {{ kind = 'partition', isolate = 'random:1', every = '20s', for = '2s' }},
+        {{ kind = 'degrade', nodes = 'each', loss = 0.5, mtbf = '1m', for = '2s' }}]",
+        cut + 1
+    );
+    generated.changed(&[], &faults).unwrap_or(generated)
+}
+
+/// What the faults of the network do to the members, unless they name a role. Also asserts that no
+/// other machine reaches all sides of a split.
+fn faults_of_links(scenario: &Scenario, left_out: &[usize]) -> Vec<String> {
+    let cluster = scenario.cluster();
+    let mut faults = scenario.numbered_faults();
+    faults.retain(|(number, _)| !left_out.contains(number));
+    let streams = RandomStreams::new(scenario.seed, 0);
+
+    let mut effects = BTreeMap::new();
+    for (time, event) in plan_all(&faults, &cluster, Time::ZERO + scenario.duration, streams) {
+        let (fault_id, target, effect) = match event {
+            FaultEvent::Begin { fault_id, target, effect } => (fault_id, target, effect),
+            FaultEvent::End { fault_id } => {
+                effects.entry(fault_id).and_modify(|text| *text += &format!(" until {time}")[..]);
+                continue;
+            }
+        };
+        let node = if let FaultTarget::Node(node) = target { Some(node) } else { None };
+        let mut text = format!("{time} {node:?}");
+        match effect {
+            _ if node.is_some_and(|node| !cluster.is_member(node)) => continue,
+            FaultEffect::Partition(partition) => {
+                let mut active = Partitions::default();
+                active.start(FaultId(fault_id), &partition, cluster, node, time);
+                let blocks = |from, to| active.blocks_channel(0, from, to);
+                let is_cut = |one| {
+                    cluster.all_members().any(|other| blocks(one, other) || blocks(other, one))
+                };
+                if cluster.all_members().all(is_cut) {
+                    assert!((0..cluster.nodes()).map(NodeId).all(is_cut), "{partition:?}");
+                }
+                for from in cluster.all_members() {
+                    text.extend(
+                        cluster.all_members().map(|to| if blocks(from, to) { 'x' } else { '.' }),
+                    );
+                }
+            }
+            FaultEffect::Degradation(_) => (),
+            _ => continue,
+        }
+        effects.insert(fault_id, text);
+    }
+    effects.into_values().collect()
+}
+
+#[test]
+fn a_fault_of_the_network_hits_the_same_links_in_all_topologies() {
+    let compared = for_each_scenario(0..100, with_faults_of_network, |generated| {
+        let mut compared = 0;
+        for variant in KINDS.iter().filter_map(|kind| with_topology(&generated.text(), kind)) {
+            let expected = faults_of_links(&generated.scenario, &variant.empty_faults);
+            assert_eq!(faults_of_links(&variant, &[]), expected, "{}", variant.topology.kind());
+            let has_lost_fault = variant.empty_faults != generated.scenario.empty_faults;
+            assert!(!has_lost_fault || variant.inactive_text().is_some());
+            compared += usize::from(!expected.is_empty());
+        }
+        compared
     });
     assert!(compared.iter().sum::<usize>() > 4 * compared.len());
 }

@@ -51,3 +51,25 @@ fn a_late_reply_is_a_sign_of_life_unless_the_scenario_says_otherwise() {
         }
     }
 }
+
+#[test]
+fn a_machine_that_a_complete_partition_does_not_name_gets_a_side() {
+    let regions = "cluster={regions={eu=3,us=4}}";
+    for (groups, changes, cut_off) in [
+        ("'n0..n1', 'n2..n4'", &[][..], 2.0),
+        ("'n0..n2', 'n3..n4'", &["topology.kind=pull"], 2.0),
+        ("'n0..n2', 'n3..n4'", &["topology.kind=gossip"], 2.0),
+        ("'n0..n2', 'n3..n4'", &["topology.kind=hierarchical"], 2.0),
+        ("['n0', 'g0'], 'n1..n4'", &["topology.kind=hierarchical"], 4.0),
+        ("['n0', 'm1'], 'n1..n4'", &["topology.monitors=3", "topology.quorum=2"], 4.0),
+        ("'n0..n1', 'n2..n6'", &[regions], 5.0),
+        ("'n0', 'n1..n6'", &[regions], 1.0),
+        // Each coordinator stays with most of its region, and only misses n2.
+        ("'n0..n1', 'n2..n6'", &[regions, "topology.kind=hierarchical"], 1.0),
+        ("'n0..n1', 'n2..n3'", &[], 0.0),
+    ] {
+        let fault = format!("{{ kind = 'partition', groups = [{groups}], at = '1m', for = '1m' }}");
+        let results = five_nodes(&fault, &[changes, &["detector.timeout=15s"]].concat());
+        assert_eq!(results.value(FalsePositivesPerRun), Some(cut_off), "{groups}, {changes:?}");
+    }
+}
