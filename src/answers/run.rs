@@ -174,11 +174,6 @@ impl RunReport<'_> {
         self.summary.estimates.total(metric)
     }
 
-    /// The false positives after those at the start of each run.
-    fn recurring_false_positives(&self) -> f64 {
-        self.total(Metric::FalsePositives) - self.total(Metric::FalsePositivesAtStart)
-    }
-
     /// The sum over all runs.
     fn sum_over_runs(&self, of_run: impl Fn(&RunRecord) -> f64) -> f64 {
         self.records.iter().map(of_run).sum()

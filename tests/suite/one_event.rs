@@ -127,8 +127,8 @@ fn the_start_of_a_run_is_no_daily_rate() {
         assert_eq!(csv.code, Some(0), "{}", csv.stderr);
         let table = CsvTable::parse(&csv.stdout);
         let number = |column| table.first().number(column).expect("a number");
-        assert!(number("false_positives") > 10.0, "{protocol}");
-        assert_eq!(number("false_positives_at_start"), number("false_positives"), "{protocol}");
+        assert!(number("false_positives_at_start") > 10.0, "{protocol}");
+        assert_eq!(number("false_positives"), 0.0, "{protocol}");
         assert_eq!(number("false_positives_per_node_day"), 0.0, "{protocol}");
 
         let answer = text(&scenario, &["run", "-"]);

@@ -120,7 +120,7 @@ pub(super) const FALSE_POSITIVES: Column =
 pub(super) const FALSE_POSITIVE_RATE: Column =
     Column::with_interval(Metric::FalsePositivesPerNodeDay, "false positives\nper node-day");
 const VERDICTS: Column = Column::plain(Metric::Verdicts, "verdicts");
-const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart, "at the\nstart");
+const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart, "more\nat the\nstart");
 /// [`FALSE_POSITIVE_RATE`] with a short heading, for use beside the count per run.
 const PER_NODE_DAY: Column = Column::plain(Metric::FalsePositivesPerNodeDay, "per\nnode-day");
 const WRONG_OPINIONS: Column = Column::plain(Metric::WrongOpinions, "wrong\nopinions");
@@ -221,7 +221,7 @@ fn false_positive_columns(table: &Alternatives) -> Vec<Column> {
         columns.push(VERDICTS);
     }
 
-    // A longer run would not have more of the false positives at its start.
+    // The count leaves out those that only come from the start of a run.
     if is_notable(table, AT_START, FALSE_POSITIVES) {
         columns.push(AT_START);
     }

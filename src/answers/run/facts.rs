@@ -25,6 +25,7 @@ pub(super) fn facts(report: &RunReport<'_>) -> Vec<(String, String)> {
         ("observers", observers_fact(report)),
         ("already down", already_down_fact(report)),
         ("false positives", Some(false_positive_fact(report))),
+        ("at the start", start_fact(report)),
         ("wrong opinions", wrong_opinions_fact(report)),
         ("false downtime", false_downtime_fact(report)),
         ("split brain", split_brain_fact(report)),
@@ -108,20 +109,15 @@ fn false_positive_fact(report: &RunReport<'_>) -> String {
         Some(_) => format!("{} per run", format_estimate(per_run, short_number)),
     };
 
-    // False positives at the start of a run are no part of the rate.
-    let at_start = report.total(Metric::FalsePositivesAtStart);
-    if at_start > 0.0 {
-        let later = report.recurring_false_positives();
-        if later == 0.0 {
-            return text + ", all at the start";
-        }
-        text += &format!(", {} of them at the start", percent(at_start / (at_start + later)));
-    }
     if let Some(rate) = rate {
-        let others = if at_start > 0.0 { "the others " } else { "" };
-        text += &format!(", {others}{} per node-day", short_number(rate.value));
+        text += &format!(", {} per node-day", short_number(rate.value));
     }
     text
+}
+
+fn start_fact(report: &RunReport<'_>) -> Option<String> {
+    let count = per_run_if_any(report, Metric::FalsePositivesAtStart)?;
+    Some(format!("{count} more per run, which the first heartbeat withdraws"))
 }
 
 /// When the first and the last observer know of a crash, if these times differ.
@@ -151,7 +147,9 @@ fn false_downtime_fact(report: &RunReport<'_>) -> Option<String> {
     // first heartbeat.
     let restarts =
         report.total(Metric::Crashes) + report.total(Metric::Leaves) + report.total(Metric::Joins);
-    if restarts > 0.0 && report.total(Metric::FalsePositives) == 0.0 {
+    if restarts > 0.0
+        && report.total(Metric::FalsePositives) + report.total(Metric::FalsePositivesAtStart) == 0.0
+    {
         text += ", until restarted nodes are marked up";
     }
     Some(text)
@@ -198,7 +196,9 @@ fn membership_fact(report: &RunReport<'_>, count: Metric, time: Metric) -> Optio
 /// Single observers may act on their opinions, even if the cluster does not.
 fn wrong_opinions_fact(report: &RunReport<'_>) -> Option<String> {
     let per_run = report.per_run(Metric::WrongOpinions);
-    (per_run > report.per_run(Metric::FalsePositives)).then(|| {
+    let verdicts =
+        report.total(Metric::FalsePositives) + report.total(Metric::FalsePositivesAtStart);
+    (report.total(Metric::WrongOpinions) > verdicts).then(|| {
         format!("{} per run: one observer considers a living node dead", short_number(per_run))
     })
 }

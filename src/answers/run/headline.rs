@@ -163,7 +163,7 @@ fn already_dead_sentence(report: &RunReport<'_>) -> Option<String> {
 }
 
 /// Says how often false positives occur. Those at the start of a run are named separately, because
-/// the start happens only once, and so they have no rate.
+/// the start happens only once, and so they are not counted with the others.
 fn false_positive_sentence(report: &RunReport<'_>) -> String {
     let nodes = match report.per_run(Metric::FalsePositivesAtStart) {
         0.0 => return recurring_false_positives_sentence(report),
@@ -174,7 +174,7 @@ fn false_positive_sentence(report: &RunReport<'_>) -> String {
         "At the start of a run, the cluster marks {nodes} down, because the first heartbeat \
          comes too late."
     );
-    if report.recurring_false_positives() == 0.0 {
+    if report.total(Metric::FalsePositives) == 0.0 {
         return format!("{at_start} After that, there are no false positives.");
     }
     let later = recurring_false_positives_sentence(report);
@@ -183,7 +183,7 @@ fn false_positive_sentence(report: &RunReport<'_>) -> String {
 }
 
 fn recurring_false_positives_sentence(report: &RunReport<'_>) -> String {
-    let count = report.recurring_false_positives();
+    let count = report.total(Metric::FalsePositives);
     if count == 0.0 {
         return match report.scenario.conditions {
             Some(_) => {
@@ -227,10 +227,6 @@ fn cause_clause(report: &RunReport<'_>) -> String {
 
     let is_gossip = report.scenario.topology_properties().has_tables();
     let counts = CAUSES.map(|NamedCause { name, metric }| match metric {
-        // Those at the start of a run have a sentence of their own.
-        Metric::FalsePositivesStartUp => {
-            (name, report.total(metric) - report.total(Metric::FalsePositivesAtStart))
-        }
         Metric::FalsePositivesLatency if is_gossip => {
             ("heartbeats that spread too slowly", report.total(metric))
         }

@@ -156,9 +156,7 @@ impl RunRecord {
     /// The false positives without those from the start of the run or from its warm-up. A longer run
     /// has no more of those, so they do not belong in a rate.
     pub(crate) fn recurring_false_positives(&self) -> u64 {
-        self.outcome.false_positives
-            - self.outcome.false_positives_at_start
-            - self.outcome.false_positives_from_warm_up
+        self.outcome.false_positives - self.outcome.false_positives_from_warm_up
     }
 
     /// The wrong opinions without those that only the start of the run has caused.

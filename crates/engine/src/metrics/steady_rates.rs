@@ -31,7 +31,6 @@ pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
     let after_restarts = sum(|run| {
         let of = |cause| run.outcome.false_positives_by_cause[cause as usize] as f64;
         of(Cause::StartUp) + of(Cause::ReportedByOther)
-            - run.outcome.false_positives_at_start as f64
     });
     // And without some of its observers, a cluster makes other mistakes.
     let share_down = 1.0 - sum(RunRecord::node_s) / (nodes * sum(|run| run.counted_s));

@@ -159,18 +159,24 @@ impl FalsePositives {
     fn count_if_open(&mut self, node: NodeId) {
         let subject = self.subjects.get_or_default(node);
         let Some(start) = subject.open_false_positive.take() else { return };
-        subject.count += 1;
-
         let Reason { cause, is_at_start } = subject.reason.unwrap_or_default();
+        let weight = self.measurement.weight_of(node);
+
+        // A real cluster starts only once. So that is counted apart, unless the node stays down.
+        let options = self.measurement.options;
+        let is_short = subject.end.is_some_and(|end| (end - start).times(2) < options.measured);
+        if is_at_start && is_short && !options.requires_recovery {
+            self.at_start += weight;
+            return;
+        }
+
+        subject.count += 1;
         let duration = match subject.end {
             Some(end) => DurationClass::of(end - start),
             None => DurationClass::NotCorrected,
         };
-        let weight = self.measurement.weight_of(node);
         *self.by_duration.entry((duration, cause)).or_default() += weight;
-        if is_at_start {
-            self.at_start += weight;
-        } else if !self.measurement.counts(start) {
+        if is_at_start || !self.measurement.counts(start) {
             self.from_warm_up += weight;
         }
         if self.first.is_none_or(|first| (start, node) < first) {

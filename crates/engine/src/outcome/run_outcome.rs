@@ -42,13 +42,13 @@ pub struct Outcome {
     pub false_positives_by_cause: [u64; Cause::ALL.len()],
     /// The false positives by duration and cause.
     pub false_positives_by_duration: BTreeMap<(DurationClass, Cause), u64>,
-    /// How many of them happened only because the run had begun, and no heartbeat had arrived yet.
+    /// Further verdicts that only came from the start of the run, and ended with the first heartbeat.
     pub false_positives_at_start: u64,
-    /// How many of the others began in the warm-up, and lasted beyond it.
+    /// How many false positives came from the start or the warm-up, and lasted beyond it.
     pub false_positives_from_warm_up: u64,
     /// How many wrong opinions happened only because the run had begun.
     pub wrong_opinions_at_start: u64,
-    /// Living nodes that were marked down for most of the measured time, without a break.
+    /// Living nodes that were marked down for most of the measured time, or for good.
     pub stuck_down: u64,
     /// Wrong opinions that began after the warm-up and whose duration is known.
     pub wrong_opinions_ended: u64,

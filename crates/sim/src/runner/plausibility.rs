@@ -79,6 +79,7 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
             outcome.wrong_opinions_without_cause,
             outcome.false_positives,
             outcome.stuck_down,
+            outcome.false_positives_at_start,
             outcome.flaps,
             outcome.split_brains,
             leadership.elections,
@@ -93,8 +94,7 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
                     && known.count <= leaves
             },
         )
-        && outcome.false_positives_at_start.saturating_add(outcome.false_positives_from_warm_up)
-            <= outcome.false_positives
+        && outcome.false_positives_from_warm_up <= outcome.false_positives
         && outcome.wrong_opinions_at_start <= outcome.wrong_opinions_total()
         && outcome.wrong_opinions_ended <= outcome.wrong_opinions_total()
         && outcome.wrong_opinions.len() as u64 <= outcome.wrong_opinions_total()

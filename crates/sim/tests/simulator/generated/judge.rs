@@ -36,7 +36,15 @@ fn compare(seeds: impl IntoIterator<Item = u64>) {
         let output = traced_run(&generated.scenario);
         let mut score = Judge::score(&generated.scenario, &output.event_log.events);
         score.durations.sort();
-        assert_eq!(Score::of_engine(&output.outcome), score);
+        let of_engine = Score::of_engine(&output.outcome);
+
+        // The engine keeps no durations of the verdicts that it counts apart. Those must have ended.
+        for _ in 0..output.outcome.false_positives_at_start {
+            let pairs = score.durations.iter().zip(&of_engine.durations);
+            let first_missing = pairs.take_while(|(one, other)| one == other).count();
+            assert_ne!(score.durations.remove(first_missing), DurationClass::NotCorrected);
+        }
+        assert_eq!(of_engine, score);
         score
     });
 
@@ -111,7 +119,7 @@ impl Score {
             crashes: crashes.collect(),
             leaves: planned.leaves,
             known_leaves: planned.known.count,
-            false_positives: outcome.false_positives,
+            false_positives: outcome.false_positives + outcome.false_positives_at_start,
             false_downtime: Span::from_nanos(outcome.false_downtime_nanos as u64),
             undetected_downtime: Span::from_nanos(outcome.undetected_downtime_nanos as u64),
         }

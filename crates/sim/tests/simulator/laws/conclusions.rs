@@ -121,3 +121,17 @@ fn a_node_that_is_cut_off_late_is_stuck_if_the_fault_never_ends() {
         assert_within(&five_nodes(&partition, &[]), StuckDown, stuck..=stuck);
     }
 }
+
+#[test]
+fn the_start_is_counted_apart_unless_the_node_stays_down() {
+    let cut_off = "{ kind = 'partition', isolate = 'all', at = '5.9s', for = '9m' }";
+    for (fault, change, apart, counted) in [
+        ("", "seed=1", 100.0, 0.0),
+        ("", "verdict.probation=1m", 0.0, 100.0),
+        (cut_off, "seed=1", 0.0, 100.0),
+    ] {
+        let results = five_nodes(fault, &["network.latency=6s", change]);
+        assert_within(&results, FalsePositivesAtStart, apart..=apart);
+        assert_within(&results, FalsePositives, counted..=counted);
+    }
+}
