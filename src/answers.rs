@@ -13,6 +13,7 @@
 //! would each need their own sentences, and would soon disagree.
 
 mod alternatives;
+mod basis;
 mod causes;
 pub(crate) mod charts;
 mod clients;

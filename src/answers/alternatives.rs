@@ -4,9 +4,10 @@
 //! the rows apart, and the *label* of a row for that key is a value such as `3s`. Nothing is
 //! ranked: the rows keep the order in which they were asked for.
 //!
-//! This file has the rows, and assembles the report from [`sentences`], [`tables`], [`notes`] and
-//! [`charts`]. [`columns`] says which metrics are shown.
+//! This file has the rows, and assembles the report from [`sentences`], [`caveats`], [`tables`],
+//! [`notes`] and [`charts`]. [`columns`] says which metrics are shown.
 
+mod caveats;
 mod charts;
 pub(super) mod columns;
 mod keys;
@@ -17,11 +18,11 @@ mod tables;
 use hbsim_base::statistics::{Bounds, Estimate};
 use hbsim_base::units::{Span, short_duration};
 use hbsim_report::{Block, Report};
-use hbsim_sim::model::Authority;
 use hbsim_sim::results::Metric;
 use hbsim_sim::scenario::Scenario;
 
 use super::Summary;
+use super::basis::Basis;
 use super::causes::{CAUSES, FAILURE_CAUSES, main_causes};
 use super::expectations::{ExpectationResult, Grade};
 use super::findings::Finding;
@@ -60,7 +61,7 @@ pub(crate) struct Alternative {
     topology: &'static str,
     /// The silence that its detector tolerates, unless the detector learns that.
     timeout: Option<Span>,
-    is_by_majority: bool,
+    basis: Basis,
     /// Its network and faults in words, with the lengths of the faults and without.
     conditions: String,
     conditions_without_lengths: String,
@@ -80,8 +81,6 @@ pub(crate) struct Alternative {
     burst_sentence: Option<String>,
     /// Sentences about what the real system does differently.
     omissions: Vec<String>,
-    /// What was left out of its scenario.
-    inactive_text: Option<String>,
     goals: Vec<ExpectationResult>,
     estimates: Vec<(Metric, Estimate)>,
 }
@@ -103,7 +102,7 @@ impl Alternative {
             why_no_result: None,
             topology: scenario.topology.kind(),
             timeout: scenario.timeout().shortest(),
-            is_by_majority: scenario.topology_properties().authority == Authority::Majority,
+            basis: summary.basis.clone(),
             is_own: false,
             conditions: conditions_text(scenario, FaultLengths::Shown),
             conditions_without_lengths: conditions_text(scenario, FaultLengths::Hidden),
@@ -116,7 +115,6 @@ impl Alternative {
             finding: summary.findings.first().copied(),
             burst_sentence: summary.burst_sentence.clone(),
             omissions: summary.omission_sentences(),
-            inactive_text: summary.inactive_text.clone(),
             goals: summary.goals.clone(),
             estimates,
         }
@@ -134,7 +132,8 @@ impl Alternative {
             let is_drawn =
                 |metric| charts::COLUMNS.iter().any(|(_, column)| column.metric == metric);
             // These decide which columns the table has, if all rows have them or agree on them.
-            let chooses_columns = [Metric::Crashes, Metric::FalsePositivesPerNodeDay];
+            let chooses_columns =
+                [Metric::Crashes, Metric::FalsePositivesPerNodeDay, Metric::OutOfSight];
             self.estimates.retain(|(metric, _)| {
                 chosen.contains(metric) || is_drawn(*metric) || chooses_columns.contains(metric)
             });
@@ -182,9 +181,27 @@ impl Alternative {
         let names = Vec::from_iter(missed.map(|goal| goal.metric.name()));
         let misses = (self.goals.len() > 1 && !names.is_empty())
             .then(|| format!("misses {}", names.join(", ")));
-        let notes =
-            [self.why_no_result.as_deref(), mark, misses.as_deref(), self.inactive_text.as_deref()];
+        let notes = [
+            self.why_no_result.as_deref(),
+            mark,
+            misses.as_deref(),
+            self.basis.inactive.as_deref(),
+        ];
         Vec::from_iter(notes.into_iter().flatten()).join("; ")
+    }
+
+    /// What a chart writes beside it if its numbers must not be taken at face value.
+    fn mark(&self) -> Option<&'static str> {
+        self.finding
+            .map(Finding::mark)
+            .or(self.basis.inactive.is_some().then_some("incomplete"))
+            .or(self.loses_sight().then_some("loses sight"))
+    }
+
+    /// Whether a region is out of sight for longer than a few lost reports would explain.
+    fn loses_sight(&self) -> bool {
+        let usual_detection_s = self.timeout.map_or(0.0, Span::seconds);
+        self.value(Metric::OutOfSight).is_some_and(|seconds| seconds > usual_detection_s / 2.0)
     }
 
     /// The main causes of its false positives or failed requests; empty for other columns.
@@ -274,6 +291,8 @@ impl Alternatives {
         }
         answer.extend(goals_sentence(self));
         answer.extend(sentences);
+        answer.extend(caveats::of_faults(self));
+        answer.extend(caveats::out_of_sight(self));
         answer.extend(rare_faults_sentence(self));
 
         let subtitle = setup_sentence(self);

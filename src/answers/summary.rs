@@ -12,7 +12,10 @@ use hbsim_report::{DataColumn, DataTable, Presence, Remark};
 use hbsim_sim::results::{Digest, Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::{Affected, Omission, Scenario};
 
-use self::ResultColumn::{FirstFinding, Goals, High, Low, Note, Replications, RunsDigest, Value};
+use self::ResultColumn::{
+    DecidedBy, FirstFinding, Goals, High, Low, Note, Replications, RunsDigest, Value,
+};
+use super::basis::Basis;
 use super::expectations::{ExpectationResult, Grade, check_expectation};
 use super::findings::{Finding, IMPOSSIBLE};
 use super::rare_faults::{RareFault, too_short_sentence};
@@ -45,8 +48,8 @@ pub struct Summary {
     /// What the real system does but its preset does not simulate, as far as these results depend
     /// on it.
     pub(super) preset_omissions: Vec<Omission>,
-    /// Names the faults and keys of the file that do not act in this scenario.
-    pub(crate) inactive_text: Option<String>,
+    /// What its numbers depend on.
+    pub(super) basis: Basis,
     /// The digest of all runs.
     pub(crate) digest: Digest,
 }
@@ -92,7 +95,7 @@ impl Summary {
         let summary = Summary {
             longest_without_verdict,
             constant_counts: Metric::ALL.iter().copied().filter(is_constant).collect(),
-            inactive_text: scenario.inactive_text(),
+            basis: Basis::of(scenario),
             preset_omissions: scenario.omissions(has_restart_loop),
             setting: setting_cells(scenario),
             findings: Finding::all_in(scenario, records, &estimates),
@@ -175,7 +178,8 @@ impl Summary {
             Low(metric) => number_cell(interval(metric).map(|ends| ends.low)),
             High(metric) => number_cell(interval(metric).map(|ends| ends.high)),
             FirstFinding => self.findings.first().map_or("", |finding| finding.mark()).to_owned(),
-            Note => self.inactive_text.clone().unwrap_or_default(),
+            DecidedBy => self.basis.decided_by.to_owned(),
+            Note => self.basis.note(),
             Goals => Grade::of_all(&self.goals).map_or("", Grade::name).to_owned(),
             RunsDigest => self.digest(),
         }));
@@ -220,7 +224,8 @@ enum ResultColumn {
     /// The word for the first finding, such as `overload`. One is enough, because findings are
     /// ordered so that a cause comes before its consequences.
     FirstFinding,
-    /// What was left out of the scenario, or why a combination cannot be simulated.
+    DecidedBy,
+    /// What else the numbers depend on, or why a combination cannot be simulated.
     Note,
     /// One grade for all goals of the scenario.
     Goals,
@@ -235,6 +240,7 @@ impl ResultColumn {
             Low(metric) => format!("{}_low", metric.name()),
             High(metric) => format!("{}_high", metric.name()),
             FirstFinding => "finding".to_owned(),
+            DecidedBy => "decided_by".to_owned(),
             Note => "note".to_owned(),
             Goals => "goals".to_owned(),
             RunsDigest => "digest".to_owned(),
@@ -271,12 +277,15 @@ const CORE_COLUMNS: &[ResultColumn] = &[
     Value(Metric::Unnoticed),
     Value(Metric::FalsePositivesAtStart),
     Value(Metric::FalseDowntime),
+    DecidedBy,
+    Value(Metric::WrongOpinions),
 ];
 
 /// These follow in scenarios that have such things as regions, a leader or clients.
 const FURTHER_COLUMNS: &[ResultColumn] = &[
     Value(Metric::MessagesBetweenRegionsPerSecond),
     Value(Metric::BytesBetweenRegionsPerSecond),
+    Value(Metric::OutOfSight),
     Value(Metric::FollowedNodes),
     Value(Metric::QueueWaitMean),
     Value(Metric::Leaderless),

@@ -35,6 +35,7 @@ mod recent_faults;
 mod restarts;
 pub(crate) mod run_outcome;
 mod sampling;
+mod sight;
 mod uptime;
 mod wrong_opinions;
 
@@ -65,6 +66,7 @@ pub use run_outcome::{
     Cause, CrashOutcome, CrashRecord, DurationClass, Durations, Leadership, LeavesAndJoins,
     MAX_WRONG_OPINIONS, MissingCounts, Outcome, WrongOpinion, WrongOpinionEnd,
 };
+use sight::Sight;
 use uptime::Uptime;
 use wrong_opinions::WrongOpinions;
 
@@ -88,6 +90,7 @@ pub(crate) struct Scorer {
     split_brains: u64,
     /// How long each region had been silent when a global monitor noticed it.
     silent_regions: Durations,
+    sight: Sight,
 }
 
 impl Scorer {
@@ -111,6 +114,7 @@ impl Scorer {
             split_brain: Gauge::new(0, options.count_from),
             split_brains: 0,
             silent_regions: Durations::default(),
+            sight: Sight::new(&measurement),
             measurement,
         }
     }
@@ -137,6 +141,7 @@ impl Scorer {
         }
         if cluster.globals > 0 {
             outcome.silent_regions = Some(self.silent_regions);
+            outcome.out_of_sight_nanos = self.sight.is_lost.nanos_until(end);
         }
         outcome.sample = sampling::sample_of_members(
             &self.measurement,
@@ -173,6 +178,7 @@ impl Scorer {
         self.wrong_opinions.condition_changed(change, now);
         self.uptime.condition_changed(change, verdicts, now);
         self.restarts.condition_changed(change, now);
+        self.sight.update(now);
         if change.begins(Condition::is_down) {
             for &subject in watched {
                 self.uptime.watching_changed(subject, -1, now);
@@ -258,6 +264,17 @@ impl Scorer {
         if self.wrong_opinions.considered_dead(pair, evidence, &mut self.causes, now) {
             self.failures.opinion_changed(pair, true, verdicts, now);
         }
+    }
+
+    /// A global monitor begins or ceases to miss the reports of a region.
+    pub(crate) fn set_region_silent(
+        &mut self,
+        global: NodeId,
+        region: u32,
+        is_silent: bool,
+        now: Time,
+    ) {
+        self.sight.set_silent(global, region, is_silent, now);
     }
 
     /// An observer receives a heartbeat, sent at `sent`, from a subject that it considers dead.

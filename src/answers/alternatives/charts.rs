@@ -20,11 +20,11 @@ use hbsim_report::chart::{
 };
 
 use super::columns::{
-    BUSIEST, Column, DETECTION, FAILED_PER_MONTH, FAILED_PER_RUN, FAILED_REQUESTS, FALSE_POSITIVES,
-    MESSAGES,
+    BUSIEST, COSTS, Column, DETECTION, FAILED_PER_MONTH, FAILED_PER_RUN, FAILED_REQUESTS,
+    FALSE_POSITIVES, MESSAGES,
 };
 use super::keys::name_of;
-use super::{Alternative, Alternatives, Key};
+use super::{Alternative, Alternatives, Key, caveats};
 use crate::answers::charts::{
     finite_interval, interval_ends, number_axis, round_for_chart, time_axis, upper_bound,
 };
@@ -210,7 +210,11 @@ impl<'a> Layout<'a> {
                 0.0 => String::new(),
                 limit => format!(", with a 95 % upper limit of {}", column.format(limit)),
             };
-            return Chart::sentence(name, format!("{title}: always zero{limit}."));
+            let subtitle = caveats_of(self.table, column).join(" ");
+            return Chart {
+                subtitle,
+                ..Chart::sentence(name, format!("{title}: always zero{limit}."))
+            };
         }
 
         let axis = axis(self.table, column);
@@ -249,7 +253,7 @@ impl<'a> Layout<'a> {
             x: round_for_chart(x),
             y: round_for_chart(y.value),
             y_range: finite_interval(y.interval),
-            finding: one.finding.map(|finding| finding.mark().to_owned()),
+            finding: one.mark().map(str::to_owned),
             tooltip: tooltip(self.table, one, columns),
             ..Mark::default()
         }
@@ -267,7 +271,7 @@ impl<'a> Layout<'a> {
     }
 
     fn bar(&self, one: &Alternative, column: Column) -> Option<ErrorBar> {
-        let finding = one.finding.map_or(String::new(), |finding| format!(" ({})", finding.mark()));
+        let finding = one.mark().map_or(String::new(), |mark| format!(" ({mark})"));
         let name = name_of(self.colour_keys.iter().chain(&self.varied_keys).copied(), one);
         let estimate = one.finite_estimate(column)?;
         let [low, high] = interval_ends(estimate.interval);
@@ -354,15 +358,18 @@ impl<'a> Layout<'a> {
             .filter(|one| columns.iter().all(|column| one.finite_estimate(*column).is_some()))
             .count();
         let all = self.table.simulated().count();
-        let mut subtitle = String::new();
+        let mut sentences = caveats_of(self.table, columns[0]);
         if drawn < all {
             title += &format!(" ({drawn} of {all} {}s)", self.table.noun);
             // The user may replace the title.
-            subtitle = format!("Not all {}s are drawn.", self.table.noun);
+            sentences.push(format!("Not all {}s are drawn.", self.table.noun));
         }
         let summaries =
             Vec::from_iter(columns.iter().map(|column| range_sentence(self.table, *column)));
-        Chart { subtitle, ..Chart::new(name, title, summaries.join(" "), drawing) }
+        Chart {
+            subtitle: sentences.join(" "),
+            ..Chart::new(name, title, summaries.join(" "), drawing)
+        }
     }
 }
 
@@ -435,12 +442,19 @@ fn heat_map(table: &Alternatives) -> Option<Chart> {
     if !marks.is_empty() {
         colour.label += &format!("; * means {}", marks.join(" or "));
     }
-    Some(Chart::new(
+    let chart = Chart::new(
         "heat-map",
         format!("{} by {} and {}", coloured.title(), y.label, x.label),
         range_sentence(table, coloured),
         Drawing::Heatmap { x, y, colour, cells },
-    ))
+    );
+    Some(Chart { subtitle: caveats_of(table, coloured).join(" "), ..chart })
+}
+
+/// What the chart of a metric must say. A cost does not depend on who decides.
+fn caveats_of(table: &Alternatives, column: Column) -> Vec<String> {
+    let is_cost = COSTS.iter().any(|cost| cost.metric == column.metric);
+    if is_cost { caveats::of_faults(table) } else { caveats::of_verdicts(table) }
 }
 
 /// The axis of a metric. It is logarithmic if the values need that.

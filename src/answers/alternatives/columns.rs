@@ -125,6 +125,7 @@ const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart, "more\nat 
 const PER_NODE_DAY: Column = Column::plain(Metric::FalsePositivesPerNodeDay, "per\nnode-day");
 const WRONG_OPINIONS: Column = Column::plain(Metric::WrongOpinions, "wrong\nopinions");
 const FALSE_DOWNTIME: Column = Column::plain(Metric::FalseDowntime, "false\ndowntime");
+const OUT_OF_SIGHT: Column = Column::plain(Metric::OutOfSight, "region out\nof sight");
 const ELECTIONS: Column = Column::plain(Metric::Elections, "elections");
 const FLAPS: Column = Column::plain(Metric::Flaps, "flaps");
 
@@ -241,9 +242,18 @@ fn false_positive_columns(table: &Alternatives) -> Vec<Column> {
         columns.push(FALSE_DOWNTIME);
     }
 
-    // Single nodes may act on their opinions, although only the opinion of the majority counts.
-    if table.visible_rows().any(|one| one.is_by_majority && one.has(Metric::WrongOpinions)) {
+    // Single nodes may act on their opinions, whoever decides for the cluster.
+    if any_two_rows(|a, b| a.basis.decided_by != b.basis.decided_by)
+        || table
+            .visible_rows()
+            .any(|one| one.basis.is_by_majority() && one.has(Metric::WrongOpinions))
+    {
         columns.push(WRONG_OPINIONS);
+    }
+
+    // A hierarchy makes no mistakes about a region of which it hears nothing.
+    if table.visible_rows().any(Alternative::loses_sight) {
+        columns.push(OUT_OF_SIGHT);
     }
 
     // Leaders that keep deposing each other stay marked down, and so are counted only once.

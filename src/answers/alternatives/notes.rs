@@ -9,7 +9,7 @@ use hbsim_sim::results::Metric;
 
 use super::columns::{ALREADY_DOWN, CRASHES, Column, UNDETECTED, UNNOTICED};
 use super::sentences::rare_faults_sentence;
-use super::{Alternatives, MAX_ROWS, OWN_SETTING};
+use super::{Alternatives, MAX_ROWS, OWN_SETTING, caveats};
 use crate::answers::charts::{is_zero_with_upper_limit, upper_bound};
 use crate::answers::expectations::Grade;
 use crate::answers::setup::{few_runs_note, few_runs_remark, list_text};
@@ -24,6 +24,7 @@ pub(crate) fn below_table(
         let shown = counted(MAX_ROWS as f64, rows.noun);
         notes.push(format!("These are the first {shown}. --out FILE.csv writes all."));
     }
+    notes.extend(caveats::of_network(rows));
     notes.extend(column_notes(rows, columns));
     notes.extend(mark_notes(rows));
     notes.extend(burst_sentence(rows));
@@ -41,10 +42,11 @@ pub(crate) fn below_table(
 /// What one must know to read these columns.
 pub(super) fn column_notes(rows: &Alternatives, columns: &[Column]) -> Vec<String> {
     let mut sentences = Vec::new();
-    let is_by_majority = rows.visible_rows().any(|one| one.is_by_majority);
+    let is_by_majority = rows.visible_rows().any(|one| one.basis.is_by_majority());
     if is_by_majority && columns.iter().any(|column| column.metric == Metric::WrongOpinions) {
         sentences.push(
-            "A wrong opinion of one node is a false positive only if most nodes share it."
+            "A wrong opinion is the mistake of one observer. Only the simulator counts whether a \
+             majority shares it; no node knows that."
                 .to_owned(),
         );
     }

@@ -26,7 +26,15 @@ pub(crate) fn table_of(rows: &Alternatives, columns: &[Column]) -> ReportTable {
     let mut table = table_of_keys(rows);
     let grades = rows.all.iter().map(|one| Grade::of_all(&one.goals).map_or("", Grade::mark));
     table.add_column("", grades.map(str::to_owned));
-    add_columns(rows, &mut table, columns);
+
+    // Who decides explains why wrong opinions and false positives differ.
+    let position = columns.iter().position(|column| column.metric == Metric::WrongOpinions);
+    let (before, after) = columns.split_at(position.unwrap_or(columns.len()));
+    add_columns(rows, &mut table, before);
+    if rows.shared(|one| one.basis.decided_by).is_none() {
+        table.add_column("decided by", rows.all.iter().map(|one| one.basis.decided_by.to_owned()));
+    }
+    add_columns(rows, &mut table, after);
     table
 }
 

@@ -362,12 +362,14 @@ fn silent_regions_fact(report: &RunReport<'_>) -> Option<String> {
         }
         SilentRegion::Dead => "keep spares a region that is cut off, but misses its crash",
     };
-    let per_run = short_number(report.per_run(Metric::SilentRegions));
+    let count = short_number(report.per_run(Metric::SilentRegions));
+    let time = short_duration(report.per_run(Metric::OutOfSight));
+    let text = format!("{count} per run, out of sight for {time} in all");
     // A student is to find that key without help.
     if report.scenario.is_exercise() {
-        return Some(format!("{per_run} per run"));
+        return Some(text);
     }
-    Some(format!("{per_run} per run; --set silent_region={other_policy}"))
+    Some(format!("{text}; --set silent_region={other_policy}"))
 }
 
 fn cost_fact(report: &RunReport<'_>) -> Option<String> {

@@ -19,7 +19,7 @@ const CORE_COLUMNS: &str = "scenario,topology,nodes,interval_s,timeout_s,seed,re
     false_positives_per_run_low,false_positives_per_run_high,false_positives_per_node_day,\
     false_positives_per_node_day_low,false_positives_per_node_day_high,messages_sent,\
     messages_per_s,bytes_per_s,busiest_node_messages_per_s,busiest_node_bytes_per_s,finding,\
-    already_dead,unnoticed,false_positives_at_start,false_downtime_s";
+    already_dead,unnoticed,false_positives_at_start,false_downtime_s,decided_by,wrong_opinions";
 
 #[test]
 fn all_commands_have_the_core_columns_after_the_swept_keys_and_others_only_at_the_end() {

@@ -330,6 +330,13 @@ impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
         }
     }
 
+    fn set_region_silent(&mut self, region: u32, is_silent: bool) {
+        let global = self.state.node_order.node_at(self.node_index);
+        for consequences in all_consequences(&mut self.state.detectors) {
+            consequences.scorer.set_region_silent(global, region, is_silent, self.state.now);
+        }
+    }
+
     fn declare_dead(&mut self, subject: NodeId) {
         let pair = self.pair(subject);
         self.state.log(Event::DeclaredDead(pair));

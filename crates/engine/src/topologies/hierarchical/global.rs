@@ -113,6 +113,7 @@ impl Global {
         // A region has one timer. If that is set, it finds the new deadline when it expires.
         if !region.expects_report {
             region.expects_report = true;
+            context.set_region_silent(region_index as u32, false);
             let deadline = now + config.uplink.report_timeout();
             context.wake_at(deadline.just_after(), Timer::ReportTimeout(region_index as u32));
         }
@@ -145,6 +146,7 @@ impl Global {
         }
 
         region.expects_report = false;
+        context.set_region_silent(region_index, true);
         self.dead_coordinators[context.cluster().number(region.last_coordinator) as usize] = true;
         context.consider_dead(
             region.last_coordinator,

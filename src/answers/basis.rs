@@ -1,0 +1,74 @@
+//! What the numbers of a row depend on, although none of its keys shows it.
+//!
+//! For example, gossip has few false positives partly because most nodes must agree. Whoever sees
+//! only a table, a chart or the CSV must learn that, too.
+
+use hbsim_base::units::percent;
+use hbsim_sim::model::Authority;
+use hbsim_sim::scenario::Scenario;
+
+use super::setup::sides_text;
+
+const BY_MAJORITY: &str = "a majority";
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Basis {
+    pub decided_by: &'static str,
+    /// The faults and keys of the file that do not act in this row.
+    pub inactive: Option<String>,
+    /// Where the machines stand that a partition does not name.
+    pub sides: Option<String>,
+    pub loss_of_large_messages: Option<f64>,
+}
+
+impl Basis {
+    pub(super) fn of(scenario: &Scenario) -> Basis {
+        Basis {
+            decided_by: decided_by(scenario),
+            inactive: scenario.inactive_text(),
+            sides: sides_text(scenario),
+            loss_of_large_messages: loss_of_large_messages(scenario),
+        }
+    }
+
+    pub(super) fn is_by_majority(&self) -> bool {
+        self.decided_by == BY_MAJORITY
+    }
+
+    /// The column `note` of the CSV.
+    pub(super) fn note(&self) -> String {
+        let mut parts = Vec::from_iter(self.inactive.iter().chain(&self.sides).cloned());
+        if let Some(share) = self.loss_of_large_messages {
+            parts.push(format!("UDP loses {} of the large messages", percent(share)));
+        }
+        parts.join("; ")
+    }
+}
+
+/// Whose word is the verdict of the cluster.
+fn decided_by(scenario: &Scenario) -> &'static str {
+    let properties = scenario.topology_properties();
+    let needed = properties.needed_to_decide;
+    let quorum = needed.observers.max(needed.of_role.map_or(1, |(count, _)| count));
+    let cluster = scenario.cluster();
+    let has_one_monitor = cluster.monitors + cluster.globals == 1
+        || (cluster.monitors > 1 && scenario.topology_model().has_single_observer);
+    match properties.authority {
+        Authority::Majority => BY_MAJORITY,
+        Authority::Leader => "the leader",
+        Authority::Protocol if properties.elects_leader => "the protocol",
+        _ if quorum > 1 => "a quorum",
+        _ if has_one_monitor => "a monitor",
+        _ => "any observer",
+    }
+}
+
+/// The share of the messages that UDP loses, if that is higher because they need several packets.
+fn loss_of_large_messages(scenario: &Scenario) -> Option<f64> {
+    let (_, packets) = scenario.message_size();
+    if packets < 2 {
+        return None;
+    }
+    let share = scenario.message_delivery().mean_loss();
+    (share > 0.0).then_some(share)
+}
