@@ -2,7 +2,7 @@
 //!
 //! - [`settings`] lists the intervals and timeouts that a search can try.
 //! - [`search`] finds the first of them that is large enough.
-//! - [`topologies`] compares topologies at the same detection time.
+//! - [`topologies`] gives a scenario other topologies, and finds their worst node to lose.
 //! - [`workers`] are the threads that simulate for a search.
 //!
 //! Its results are data, and `answers` makes reports of them.

@@ -57,7 +57,7 @@ pub(crate) fn first_large_enough(
 }
 
 /// The position of the value that is nearest to a guess. The values must ascend.
-pub(super) fn nearest(values: &[f64], guess: f64) -> usize {
+fn nearest(values: &[f64], guess: f64) -> usize {
     values.windows(2).take_while(|pair| pair[0].midpoint(pair[1]) < guess).count()
 }
 

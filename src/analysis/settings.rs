@@ -1,7 +1,7 @@
 //! The settings that a search can try. It varies the parameters of a real system, or else hbsim's
 //! own keys.
 //!
-//! `why`, `compare --topologies` and `tune` all vary a timeout in this way.
+//! `why` and `tune` both vary a timeout in this way.
 //!
 //! - [`Settings`] is the space of a search. It has the axes, and makes lines and their settings.
 //! - An [`Axis`] has the values to try for one key, such as all timeouts.
@@ -23,7 +23,7 @@ use std::f64::consts::SQRT_2;
 use hbsim_base::config::formula::{FormulaValue, PathLookup};
 use hbsim_base::config::{Document, InputFiles, parse_path};
 use hbsim_base::error::Error;
-use hbsim_base::units::{Span, precise_number, round_with};
+use hbsim_base::units::{Span, precise_number};
 use hbsim_sim::scenario::{ParameterRole, Scenario};
 use hbsim_sim::theory::is_overloaded;
 
@@ -39,8 +39,6 @@ pub(crate) struct Settings {
     pub current: Scenario,
     /// Whether lines also have the settings that hbsim or the vendor warns against.
     pub allows_warnings: bool,
-    /// Rounds a time that follows from the timeout, such as the longest election timeout.
-    pub round: fn(f64) -> f64,
     pub document: Document,
     /// The document without its conditions, whose logs take long to read.
     without_conditions: Document,
@@ -141,7 +139,6 @@ impl Settings {
         Ok(Settings {
             current,
             allows_warnings: false,
-            round: |seconds| round_with(seconds, 2, f64::ceil),
             document,
             without_conditions,
             files,
@@ -308,11 +305,6 @@ impl Settings {
         self.setting(&Line::only(Vec::new()), None)
     }
 
-    /// The current interval with this timeout.
-    pub(crate) fn with_timeout(&self, value: f64) -> Result<Setting, Error> {
-        self.setting(&self.timeout_line(None, &[]), Some(value))
-    }
-
     /// The setting at a value of the line's axis. With `None`, the key of that axis stays as it is.
     fn setting(&self, line: &Line, value: Option<f64>) -> Result<Setting, Error> {
         // The current value needs no assignment, unless the interval changes, because a timeout
@@ -341,7 +333,7 @@ impl Settings {
             let timeout = Span::from_seconds(value);
             let interval = line.interval.map(Span::from_seconds);
             // If the user has chosen `--over detector.margin=…`, only the margin is meant.
-            match self.current.keys_of_timeout(key, timeout, interval, *is_from_user, self.round) {
+            match self.current.keys_of_timeout(key, timeout, interval, *is_from_user) {
                 Some(keys) => assignments.extend(keys),
                 None => assignments.push(line.axis.assignment(value)),
             }

@@ -1,34 +1,33 @@
 //! What a comparison of topologies says: one scorecard, with a column for each.
 //!
-//! The user's *own* scenario keeps its settings. Each other topology has got a timeout that aims at
-//! the same mean detection time, so that false positives and costs can be compared. The code has a
-//! *row* for each topology, as the CSV does, and only transposes the *scorecard*, which is the
-//! table for people. The *worst node* is the one without which most crashes go undetected.
+//! The code has a *row* for each topology, as the CSV does, and only transposes the *scorecard*, which
+//! is the table for people. The *worst node* is the one without which most crashes go undetected.
 
 use hbsim_base::config::Assignment;
 use hbsim_base::units::{percent, precise_number, short_duration};
 use hbsim_report::{Block, DataColumn, DataTable, Presence, Report, Section};
-use hbsim_sim::cell::CellResult;
 use hbsim_sim::results::{Digest, Metric};
+use hbsim_sim::scenario::{Scenario, Timeout};
 
 use super::alternatives::columns::{COSTS, main_columns};
 use super::alternatives::{
     Alternative, Alternatives, Key, bar_charts, below_table, setup_sentence, table_of,
 };
-use super::setup::places_text;
+use super::setup::{places_text, range_text};
 use super::{Summary, caveats, conditions_notes};
 use crate::analysis::topologies::ComparedTopology;
 
-/// With detection times that differ by more than this share, false positives cannot be compared.
-const TOLERANCE: f64 = 0.1;
 /// In `summary.csv`, these columns follow the core columns.
-const FURTHER_COLUMNS: [&str; 5] =
-    ["unmatched", "extra_nodes", "worst_node", "undetected_share_without_worst_node", "command"];
+const FURTHER_COLUMNS: [&str; 4] =
+    ["extra_nodes", "worst_node", "undetected_share_without_worst_node", "command"];
 
 /// The answer to a comparison of topologies.
 pub(crate) struct TopologiesReport<'a> {
     /// At least one. The first is the scenario itself, unless that has no finished run yet.
     pub rows: &'a [ComparedTopology<'a>],
+    pub own: &'a Scenario,
+    /// The sweep over these topologies and some timeouts.
+    pub sweep_command: String,
     /// Whether a crash was added to each run, so that there is a detection time to compare.
     pub has_added_crash: bool,
     /// The metrics that the user has asked for.
@@ -44,27 +43,34 @@ impl TopologiesReport<'_> {
         let mut places = Vec::new();
         let mut commands = String::new();
         let mut digest = Digest::default();
-        for ComparedTopology { variant, changes, result, .. } in self.rows {
+        for ComparedTopology { variant, result, .. } in self.rows {
             let summary = Summary::of(&result.scenario, &result.records);
             let name = variant.name;
             let mut one = Alternative::new(vec![name.to_owned()], &result.scenario, &summary);
-            one.is_own = variant.is_own();
+            one.is_own = name == self.own.topology.kind();
             all.push(one);
 
             if let Some(text) = places_text(&result.scenario) {
                 places.push(format!("With {name}, {text}."));
             }
-            commands += &((self.command_for)(changes).replace(" --set ", " \\\n  --set ") + "\n");
+            commands +=
+                &((self.command_for)(&variant.changes).replace(" --set ", " \\\n  --set ") + "\n");
             digest.add_digest(summary.digest);
             summaries.push(summary);
         }
         let keys = vec![Key::new("topology", 0, &all)];
         let topologies = Alternatives { noun: "design", keys, all, chosen: self.shown.to_vec() };
 
-        let own = &self.rows[0].result.scenario;
+        let own = self.own;
         let mut overview = self.scorecard(&topologies);
         overview.extend(conditions_notes(own));
-        // At the same detection time, topologies differ most in their load, so that comes first.
+        overview.extend([
+            Block::Note(
+                "To compare at equal detection times, read the curves of a sweep:".to_owned(),
+            ),
+            Block::Code(self.sweep_command.clone()),
+        ]);
+        // Topologies differ most in their load, so that comes first.
         let mut charts = bar_charts(&topologies);
         charts.sort_by_key(|chart| match chart.name.as_str() {
             "busiest-node" => 0,
@@ -89,34 +95,25 @@ impl TopologiesReport<'_> {
         .with_subtitle(&setup_sentence(&topologies))
     }
 
-    /// The detection time at which all topologies aim: that of the scenario itself.
-    fn target_detection_time(&self, summaries: &[Summary]) -> Option<f64> {
-        if self.rows[0].variant.is_own() { detection_time(&summaries[0]) } else { None }
-    }
-
     /// What was compared, and what limits the comparison.
     fn sentences(&self, summaries: &[Summary]) -> Vec<String> {
-        let mut sentences = Vec::new();
+        let interval = short_duration(self.own.heartbeat_timing().interval.seconds());
+        let mut settings = format!("Each topology has your interval of {interval}");
+        if !self.differ_in(detector_cell) {
+            match timeout_cell(self.own) {
+                Some(time) if !self.differ_in(timeout_cell) => {
+                    settings += &format!(" and your timeout of {time}")
+                }
+                _ => settings += " and your detector",
+            }
+        }
+        let mut sentences = vec![settings + "."];
         if self.has_added_crash {
             sentences.push("A crash was added to each run.".to_owned());
         }
-        sentences.push(match self.target_detection_time(summaries).map(short_duration) {
-            Some(time) => format!("Each topology aims at your mean detection time of {time}."),
-            None => {
-                "Your setting has no detection time in these runs, so the others may not match it."
-                    .into()
-            }
-        });
 
-        for (row, summary) in self.rows.iter().zip(summaries) {
+        for row in self.rows {
             let name = row.variant.name;
-            if let Some(slower_or_faster) = mismatch(summary, self.target_detection_time(summaries))
-            {
-                sentences.push(format!(
-                    "But {name} is more than {} {slower_or_faster}, so compare it with care.",
-                    percent(TOLERANCE)
-                ));
-            }
             if row.variant.needs_tcp {
                 sentences
                     .push(format!("The messages of {name} are too large for UDP, so it uses TCP."));
@@ -152,9 +149,12 @@ impl TopologiesReport<'_> {
             });
             add("  crashes missed", |row| Some(percent(row.worst_node.as_ref()?.undetected)));
         }
-        add("timeout", |row| {
-            Some(short_duration(row.result.scenario.timeout().shortest()?.seconds()))
-        });
+        if self.differ_in(detector_cell) {
+            add("detector", |row| Some(detector_cell(&row.variant.scenario).to_owned()));
+        }
+        if self.differ_in(detector_cell) || self.differ_in(timeout_cell) {
+            add("timeout", |row| timeout_cell(&row.variant.scenario));
+        }
 
         let mut notes = Vec::new();
         for one in topologies.all.iter().filter(|one| !one.notes().is_empty()) {
@@ -163,13 +163,13 @@ impl TopologiesReport<'_> {
         vec![Block::Table(table.transposed()), below_table(topologies, &columns, notes)]
     }
 
-    /// The runs of each row, with its cell in the column `setting`.
-    pub(crate) fn settings(&self) -> impl Iterator<Item = (Vec<String>, &CellResult)> {
-        self.rows.iter().map(|row| (vec![setting_cell(row)], &row.result))
+    /// Whether any topology has another value than the scenario itself.
+    fn differ_in<T: PartialEq>(&self, cell: fn(&Scenario) -> T) -> bool {
+        self.rows.iter().any(|row| cell(&row.variant.scenario) != cell(self.own))
     }
 
     fn data_table(&self, summaries: &[Summary]) -> DataTable {
-        let mut table = Summary::empty_table(&["setting".to_owned()], self.shown);
+        let mut table = Summary::empty_table(&[], self.shown);
         let core_count =
             table.columns.partition_point(|column| column.presence == Presence::Always);
         let further = FURTHER_COLUMNS.map(|name| DataColumn::new(name, Presence::Always));
@@ -179,14 +179,12 @@ impl TopologiesReport<'_> {
             let worst = row.worst_node.as_ref();
             // In the order of `FURTHER_COLUMNS`.
             let further = [
-                mismatch(summary, self.target_detection_time(summaries)).map(str::to_owned),
                 Some(extra_nodes(row)),
                 worst.filter(|worst| worst.undetected > 0.0).map(|worst| worst.node.clone()),
                 worst.map(|worst| precise_number(worst.undetected)),
-                Some((self.command_for)(&row.changes)),
+                Some((self.command_for)(&row.variant.changes)),
             ];
-            let mut cells = vec![setting_cell(row)];
-            cells.extend(summary.cells());
+            let mut cells = summary.cells();
             cells.splice(core_count..core_count, further.map(Option::unwrap_or_default));
             table.push(cells);
         }
@@ -194,18 +192,19 @@ impl TopologiesReport<'_> {
     }
 }
 
-fn detection_time(summary: &Summary) -> Option<f64> {
-    summary.estimates.value(Metric::DetectedMean)
+fn detector_cell(scenario: &Scenario) -> &'static str {
+    let has_its_own = scenario.detector.is_disabled() || scenario.topology.kind() == "leader";
+    if has_its_own { "its own" } else { scenario.detector.kind.kind() }
 }
 
-/// How a topology misses the common detection time, if it does.
-fn mismatch(summary: &Summary, target_detection_time: Option<f64>) -> Option<&'static str> {
-    let ratio = detection_time(summary)? / target_detection_time?;
-    ((ratio - 1.0).abs() > TOLERANCE).then_some(if ratio > 1.0 { "slower" } else { "faster" })
-}
-
-fn setting_cell(row: &ComparedTopology<'_>) -> String {
-    if row.variant.is_own() { "yours" } else { "matched" }.to_owned()
+fn timeout_cell(scenario: &Scenario) -> Option<String> {
+    Some(match scenario.timeout() {
+        Timeout::Fixed(timeout) => short_duration(timeout.seconds()),
+        Timeout::Between(range) => {
+            range_text(range.min.seconds(), range.max.seconds(), short_duration)
+        }
+        Timeout::Learned => return None,
+    })
 }
 
 /// Monitors and coordinators, which need machines of their own.

@@ -19,7 +19,7 @@ pub(super) struct CompareArguments {
     /// same-heartbeats (eight detectors), systems (real systems)
     #[arg(required_unless_present = "topologies", value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// Compare topologies in one scenario, at the same detection time; write it after the scenario
+    /// Compare topologies in one scenario, with the same settings; write it after the scenario
     /// [default: centralized,pull,gossip,hierarchical]
     #[arg(long, value_name = "KINDS", num_args = 0..=1, value_delimiter = ',')]
     topologies: Option<Vec<String>>,

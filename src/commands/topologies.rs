@@ -1,18 +1,18 @@
 //! `compare --topologies`: simulates one scenario with several topologies.
 //!
-//! A *variant* is the scenario with one of the topologies. A comparison is fair if all variants
-//! detect a crash equally fast. So *short runs* first measure the detection time of the scenario
-//! itself, which is the *goal*. More short runs *calibrate* each variant: they find the timeout
-//! with which it reaches that goal. The results come from plain runs with these timeouts.
+//! A *variant* is the scenario with one of the topologies. All keep the user's interval and detector,
+//! as in a sweep. After their runs, *trials* look for the worst node to lose.
 //!
 //! The same code also shows stored results, and makes the answer so far of a job that is not
 //! finished. In both cases, the [`Workspace`] simulates nothing, and only reads its journal.
 
+use std::ops::Range;
+
 use hbsim_base::config::Assignment;
 use hbsim_base::error::Error;
-use hbsim_base::units::sort_by_number;
+use hbsim_base::units::{Span, round_with};
 use hbsim_report::Report;
-use hbsim_sim::cost::RunCost;
+use hbsim_sim::model::{FaultConfig, NodeRole};
 use hbsim_sim::runner::{Plan, RunId, Runner};
 use hbsim_sim::scenario::{DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds};
 use hbsim_sim::short_runs::short_runs;
@@ -20,14 +20,12 @@ use hbsim_sim::short_runs::short_runs;
 use super::command_line::command_about;
 use super::{ScenarioInput, Workspace};
 use crate::analysis::topologies::{
-    Calibration, ComparedTopology, DeadNode, Goal, USUAL_TOPOLOGIES, Variant, preview,
+    ComparedTopology, LONGER_WITH_DEAD_NODE, USUAL_TOPOLOGIES, Variant, worst_dead_node,
 };
 use crate::answers::{TopologiesReport, write_compared_scenarios};
 
-/// The results of short runs are stored under a number that no plain run has.
-const CALIBRATION_RUN_NUMBER: u32 = u32::MAX;
-/// Where the detection time is stored that all topologies should reach.
-const GOAL_ID: RunId = RunId { combination: u32::MAX, run: CALIBRATION_RUN_NUMBER };
+/// The result of the trials is stored under a number that no plain run has.
+const TRIALS_RUN_NUMBER: u32 = u32::MAX;
 
 pub(super) struct TopologiesCommand {
     /// With full paths in `set`, so that the changes of a variant can replace them.
@@ -35,15 +33,6 @@ pub(super) struct TopologiesCommand {
     /// The first is the scenario itself.
     variants: Vec<Variant>,
     has_added_crash: bool,
-}
-
-/// A variant whose timeout is known.
-struct Calibrated<'a> {
-    variant: &'a Variant,
-    /// The scenario with that timeout, and the values for `--set` that lead to it.
-    scenario: Scenario,
-    changes: Vec<Assignment>,
-    worst_node: Option<DeadNode>,
 }
 
 impl TopologiesCommand {
@@ -77,15 +66,8 @@ impl TopologiesCommand {
             swept: Vec::new(),
         };
         let own_document = change_kinds(document.clone(), &files, &tried)?.document;
-        let mut own = Variant::new(own_document, &files, Vec::new())?;
-        // The compared topologies get a fixed timeout. If the scenario has another detector, its
-        // topology can therefore appear twice: as it is under the name "yours", and with a timeout.
-        let has_other_detector = tried.detectors.iter().any(|kind| kind != "timeout");
-        if has_other_detector && kinds.iter().any(|kind| kind == own.name) {
-            own.name = "yours";
-        }
 
-        let mut variants = vec![own];
+        let mut variants = vec![Variant::new(own_document, &files, Vec::new())?];
         for kind in kinds {
             if variants.iter().all(|variant| variant.name != kind) {
                 variants.push(Variant::with_topology(kind, &document, &files, &tried)?);
@@ -97,27 +79,27 @@ impl TopologiesCommand {
 
     /// The scenario with the user's own topology.
     fn own_scenario(&self) -> &Scenario {
-        self.variants[0].scenario()
+        &self.variants[0].scenario
     }
 
-    /// What will be simulated, except that the timeouts are not known yet.
+    /// What will be simulated, including the trials.
     pub(super) fn expected_plan(&self) -> Plan {
-        /// All short runs of a topology take about as long as one set that allows this many times
-        /// the usual time for each detection.
-        const SHORT_RUNS_LONGER_BY: f64 = 3.0;
         let mut scenarios = Vec::new();
-        for variant in &self.variants {
-            let short = short_runs(variant.scenario(), SHORT_RUNS_LONGER_BY);
-            scenarios
-                .push(Scenario { name: variant.name.to_owned(), ..variant.scenario().clone() });
-            scenarios.push(Scenario { name: "  its short runs".to_owned(), ..short });
+        for Variant { name, scenario, .. } in &self.variants {
+            let roles = NodeRole::ALL
+                .into_iter()
+                .filter(|role| !scenario.cluster().range(*role).is_empty());
+            let mut trials = short_runs(scenario, LONGER_WITH_DEAD_NODE);
+            trials.replications *= roles.count() as u32;
+            scenarios.push(Scenario { name: (*name).to_owned(), ..scenario.clone() });
+            scenarios.push(Scenario { name: "  its trials".to_owned(), ..trials });
         }
         Plan::of_scenarios(scenarios)
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
         let mut warnings = self.own_scenario().warnings();
-        for note in self.variants.iter().map(Variant::scenario).flat_map(Scenario::notes) {
+        for note in self.variants.iter().flat_map(|variant| variant.scenario.notes()) {
             if !warnings.contains(&note) {
                 warnings.push(note);
             }
@@ -126,22 +108,17 @@ impl TopologiesCommand {
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
-        // What needs too much memory is refused before the user has waited for the others.
-        if !workspace.is_read_only {
-            for variant in &self.variants {
-                workspace.session.admit_trials(variant.scenario())?;
-            }
-        }
-
-        let calibrated = self.calibrate_all(workspace)?;
         let answer = TopologiesReport {
-            rows: &self.results(calibrated, workspace)?,
+            rows: &self.results(workspace)?,
+            own: self.own_scenario(),
+            sweep_command: self.sweep_command(),
             has_added_crash: self.has_added_crash,
             shown: &workspace.shown_metrics,
             command_for: &|changes| self.command_for(changes),
         };
         let report = answer.report();
-        workspace.write_tables(&report.data, answer.settings(), workspace.lists_detections)?;
+        let settings = answer.rows.iter().map(|row| (Vec::new(), &row.result));
+        workspace.write_tables(&report.data, settings, workspace.lists_detections)?;
         if let Some(folder) = &workspace.folder {
             let mut scenarios = Vec::new();
             for ComparedTopology { variant, result, .. } in answer.rows {
@@ -153,60 +130,61 @@ impl TopologiesCommand {
         Ok(report)
     }
 
-    /// Gives each variant the timeout with which it is as fast as the scenario itself.
-    ///
-    /// The cheapest variant comes first. The position of a variant in the result is its *cell*, the
-    /// number under which the journal has its calibration and its runs. So the order must stay as
-    /// it is, or [`Self::results`] would take the runs of a preview for those of another variant.
-    fn calibrate_all(&self, workspace: &mut Workspace) -> Result<Vec<Calibrated<'_>>, Error> {
-        let own = self.own_scenario();
-        let goal = workspace.trials(GOAL_ID, own, |workers| Goal::of(own, workers))?;
-
-        let mut cheapest_first = Vec::from_iter(&self.variants);
-        sort_by_number(&mut cheapest_first, |variant| RunCost::of(variant.scenario()).messages);
-        let mut calibrated = Vec::new();
-        for (cell, &variant) in (0..).zip(&cheapest_first) {
-            // Calibrating this variant can take a while. So first simulate one run of each cheaper
-            // variant, which gives the user something to look at.
-            workspace.finish_runs(preview(&plan_of(&calibrated), 1), &mut [])?;
-
-            // An answer so far ends at the first variant whose timeout is not stored yet.
-            let id = RunId { combination: cell, run: CALIBRATION_RUN_NUMBER };
-            if let Some(unfinished) = &mut workspace.unfinished
-                && !workspace.journal.contains(id)
-            {
-                let left_out = &cheapest_first[calibrated.len()..];
-                unfinished.extend(left_out.iter().map(|variant| variant.name.to_owned()));
-                break;
-            }
-
-            let Calibration { timeout, worst_node } =
-                workspace
-                    .trials(id, variant.scenario(), |workers| goal.calibrate(variant, workers))?;
-            let (scenario, changes) = variant.with_timeout(timeout)?;
-            calibrated.push(Calibrated { variant, scenario, changes, worst_node });
-        }
-        Ok(calibrated)
-    }
-
-    /// Simulates the plain runs that no preview has made. The rows are in the order of `variants`.
-    fn results<'a>(
-        &self,
-        calibrated: Vec<Calibrated<'a>>,
-        workspace: &mut Workspace,
-    ) -> Result<Vec<ComparedTopology<'a>>, Error> {
-        let plan = plan_of(&calibrated);
+    /// Simulates all runs before the first trial, so that the user soon has a table to look at.
+    fn results(&self, workspace: &mut Workspace) -> Result<Vec<ComparedTopology<'_>>, Error> {
+        let plan =
+            Plan::of_scenarios(self.variants.iter().map(|one| one.scenario.clone()).collect());
         workspace.finish_runs(Runner::new(&plan), &mut [])?;
 
         let mut rows = Vec::new();
-        for (cell, Calibrated { variant, changes, worst_node, .. }) in (0..).zip(calibrated) {
-            if !workspace.skip_if_unfinished(&plan, cell, || variant.name.to_owned()) {
-                let result = workspace.result(&plan, cell)?;
-                rows.push(ComparedTopology { variant, changes, result, worst_node });
+        for (cell, variant) in (0..).zip(&self.variants) {
+            if workspace.skip_if_unfinished(&plan, cell, || variant.name.to_owned()) {
+                continue;
             }
+            let scenario = &variant.scenario;
+            let id = RunId { combination: cell, run: TRIALS_RUN_NUMBER };
+            let worst_node = if workspace.is_answer_so_far() && !workspace.journal.contains(id) {
+                None
+            } else {
+                workspace.trials(id, scenario, |workers| worst_dead_node(scenario, workers))?
+            };
+            rows.push(ComparedTopology {
+                variant,
+                result: workspace.result(&plan, cell)?,
+                worst_node,
+            });
         }
-        rows.sort_by_key(|row| self.variants.iter().position(|one| one.name == row.variant.name));
         Ok(rows)
+    }
+
+    /// The sweep whose curves compare the topologies at equal detection times.
+    fn sweep_command(&self) -> String {
+        /// The curves overlap if one topology needs up to about twice as long as another.
+        const FACTORS: [f64; 4] = [0.7, 1.0, 1.5, 2.0];
+        let timeout =
+            self.own_scenario().time_scale().timeout.max(self.own_scenario().time_scale().gap);
+        let timeouts =
+            FACTORS.map(|factor| format!("{}s", round_with(factor * timeout, 2, f64::round)));
+        let kinds = Vec::from_iter(self.variants.iter().map(|variant| variant.name));
+
+        let mut input = self.input.clone();
+        input
+            .set
+            .retain(|change| ![TOPOLOGY_KIND, "detector.timeout"].contains(&change.key.as_str()));
+        if self.variants.iter().any(|variant| variant.needs_tcp) {
+            input.overwrite(Assignment::new("network.transport", "tcp"));
+        }
+        let detector = if self.own_scenario().detector.kind.kind() == "timeout" {
+            ""
+        } else {
+            " --set detector=timeout"
+        };
+        format!(
+            "{}{detector} --report curves.svg \\\n  --sweep topology={} \\\n  --sweep detector.timeout={}",
+            command_about("sweep", &input),
+            kinds.join(","),
+            timeouts.join(",")
+        )
     }
 
     /// The `hbsim run` that repeats a row.
@@ -217,11 +195,6 @@ impl TopologiesCommand {
         }
         command_about("run", &scenario)
     }
-}
-
-/// A cell for each variant, in the same order.
-fn plan_of(calibrated: &[Calibrated<'_>]) -> Plan {
-    Plan::of_scenarios(calibrated.iter().map(|one| one.scenario.clone()).collect())
 }
 
 /// Whether a member fails in most runs. The answer must not depend on the number of runs.
@@ -235,10 +208,10 @@ fn has_crashes(scenario: &Scenario) -> bool {
     })
 }
 
-/// Adds one crash to each run. Half of the measured time is left to detect it.
+/// Adds one crash to each run. Half of a calm period is left to detect it.
 fn with_crash(input: ScenarioInput, scenario: &Scenario) -> ScenarioInput {
-    let Scenario { warmup, duration, .. } = *scenario;
-    let [from, until] = [0.25, 0.5].map(|share| warmup + (duration - warmup).scaled(share));
+    let Range { start, end } = calm_period(scenario);
+    let [from, until] = [0.25, 0.5].map(|share| start + (end - start).scaled(share));
     let node = if scenario.topology_properties().elects_leader { "leader" } else { "random:1" };
     let crash = format!(r#"{{kind="crash",nodes="{node}",at={{between=["{from}","{until}"]}}}}"#);
 
@@ -248,4 +221,35 @@ fn with_crash(input: ScenarioInput, scenario: &Scenario) -> ScenarioInput {
         0 => input.set("faults", format!("[{crash}]")),
         count => input.set(&format!("faults.{count}"), crash),
     }
+}
+
+/// The last period without a planned fault that is long enough for a detection; or else the whole
+/// measured time. A crash in it hits no node that is marked down, and changes few other results.
+fn calm_period(scenario: &Scenario) -> Range<Span> {
+    /// The first of these is for the cluster to recover, and the crash comes in the second.
+    const DETECTION_TIMES: u64 = 4;
+    /// A fault that recurs more often leaves no calm period.
+    const MOST_PERIODS: usize = 10_000;
+
+    let Scenario { warmup, duration, .. } = *scenario;
+    let mut faults = Vec::new();
+    for timing in scenario.faults.iter().filter_map(FaultConfig::timing) {
+        let periods = timing.planned_periods().take_while(|period| period.start < duration);
+        faults.extend(periods.take(MOST_PERIODS));
+    }
+    // What lasts all the time cannot be avoided.
+    faults.retain(|period| period.start > warmup || period.end < duration);
+    faults.sort_by_key(|period| period.start);
+    faults.push(duration..duration);
+
+    let long_enough = scenario.time_to_detect().times(DETECTION_TIMES);
+    let mut calm = warmup..duration;
+    let mut calm_since = warmup;
+    for fault in faults {
+        if fault.start >= calm_since + long_enough {
+            calm = calm_since..fault.start;
+        }
+        calm_since = calm_since.max(fault.end);
+    }
+    calm
 }

@@ -98,7 +98,7 @@ fn a_crash_of_a_node_that_is_marked_down_has_no_detection_time() {
 
     for (command, words) in [
         ("why - --crash 2", "It was already marked down."),
-        ("compare - --topologies pull", "mean detection time of 5.2"),
+        ("compare - --topologies pull", "mean detection 5.2"),
         ("run - --set warmup=2m", "none, because no node that crashed was still trusted"),
     ] {
         let arguments = Vec::from_iter(command.split(' ').chain(["--set", "probation=30s"]));

@@ -480,17 +480,15 @@ impl Scenario {
     /// or both ends of an election timeout. `None` if it is enough to set `key`.
     ///
     /// The key `detector.margin` stands for the whole timeout, unless `is_literal` is set. Misses
-    /// are counted in units of `interval`, which defaults to that of the scenario. `round` rounds
-    /// the longest election timeout, in seconds.
+    /// are counted in units of `interval`, which defaults to that of the scenario.
     pub fn keys_of_timeout(
         &self,
         key: &str,
         timeout: Span,
         interval: Option<Span>,
         is_literal: bool,
-        round: fn(f64) -> f64,
     ) -> Option<Vec<String>> {
-        timeout_keys::keys_of_timeout(self, key, timeout, interval, is_literal, round)
+        timeout_keys::keys_of_timeout(self, key, timeout, interval, is_literal)
     }
 
     /// The time limits that a search can vary besides the timeout of the detector, each with its key.

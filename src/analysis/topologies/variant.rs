@@ -1,17 +1,9 @@
 //! The scenario with one of the compared topologies, as `--set topology=…` gives it.
-//!
-//! The user's *own* variant keeps its topology and its detector. Each other variant gets a plain
-//! timeout, which the comparison chooses so that the detection times match.
 
 use hbsim_base::config::{Assignment, Document, InputFiles, closest_match};
 use hbsim_base::error::{Error, printable};
 use hbsim_sim::model::TopologyConfig;
-use hbsim_sim::scenario::{
-    DETECTOR_KIND, KindChange, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds,
-};
-
-use crate::analysis::search::nearest;
-use crate::analysis::settings::Settings;
+use hbsim_sim::scenario::{KindChange, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds};
 
 /// The scenario with one of the topologies.
 pub(crate) struct Variant {
@@ -20,15 +12,13 @@ pub(crate) struct Variant {
     /// Whether it got TCP, because its messages are too large for UDP.
     pub needs_tcp: bool,
     /// The values for `--set` with which `hbsim run` has the same scenario.
-    changes: Vec<Assignment>,
-    settings: Settings,
-    /// The timeouts that the topology accepts, in ascending order. The scenario itself has none.
-    timeouts: Vec<f64>,
+    pub changes: Vec<Assignment>,
+    pub scenario: Scenario,
 }
 
 impl Variant {
-    /// The scenario in `document`, with TCP if it needs that, and with a timeout that stays as it
-    /// is. `changes` have led to this document, so the user's own variant has none.
+    /// The scenario in `document`, with TCP if it needs that. `changes` have led to this document,
+    /// so the user's own variant has none.
     pub(crate) fn new(
         mut document: Document,
         files: &InputFiles,
@@ -40,12 +30,11 @@ impl Variant {
             document.set(&tcp.to_string())?;
             changes.push(tcp);
         }
-        let settings = Settings::of(document, files.clone())?;
-        let name = settings.current.topology.kind();
-        Ok(Variant { name, needs_tcp, changes, settings, timeouts: Vec::new() })
+        let scenario = Scenario::read(&document, files.clone())?;
+        Ok(Variant { name: scenario.topology.kind(), needs_tcp, changes, scenario })
     }
 
-    /// Gives a scenario this topology, and a plain timeout that can be varied.
+    /// Gives a scenario this topology.
     pub(crate) fn with_topology(
         kind: &str,
         base: &Document,
@@ -54,9 +43,6 @@ impl Variant {
     ) -> Result<Variant, Error> {
         let kind = known_kind(kind, base)?;
         let mut changes = vec![Assignment::new(TOPOLOGY_KIND, kind)];
-        if base.text_at(DETECTOR_KIND) != Some("timeout") {
-            changes.push(Assignment::new(DETECTOR_KIND, "timeout"));
-        }
         let mut document = base.clone();
 
         // A fault cannot select the leader in a topology that has none.
@@ -90,75 +76,8 @@ impl Variant {
             "So the scenario cannot have the topology {kind}. Replace that part with --set, or \
              list other topologies after --topologies."
         );
-        let mut variant =
-            Variant::new(document, files, changes).map_err(|error| error.with_context(context))?;
-
-        let settings = &mut variant.settings;
-        if settings.current.topology.own_timeout().is_some() {
-            let help = format!(
-                "make {kind} the topology of the scenario, and list only the others after \
-                 --topologies"
-            );
-            let reason =
-                format!("{kind} has its own failure detector, whose timeout hbsim cannot vary");
-            return Err(Error::invalid(reason).with_help(help));
-        }
-
-        settings.adapt_to_override(DETECTOR_KIND);
-        // Round values would be too far apart to match a detection time.
-        settings.round = |seconds| seconds;
-        let timeouts = valid_timeouts(settings);
-        if timeouts.is_empty() {
-            let reason = format!(
-                "runs of {} are too short for the timeouts of {kind}",
-                settings.current.duration
-            );
-            return Err(
-                Error::invalid(reason).with_help("increase duration, or shorten topology.interval")
-            );
-        }
-        Ok(Variant { timeouts, ..variant })
+        Variant::new(document, files, changes).map_err(|error| error.with_context(context))
     }
-
-    /// The scenario before its timeout is chosen.
-    pub(crate) fn scenario(&self) -> &Scenario {
-        &self.settings.current
-    }
-
-    /// Whether this is the user's scenario, which alone has no timeouts to choose from.
-    pub(crate) fn is_own(&self) -> bool {
-        self.timeouts.is_empty()
-    }
-
-    /// The valid timeout that is closest to these seconds; `None` for the scenario itself.
-    pub(super) fn timeout_near(&self, seconds: f64) -> Option<f64> {
-        self.timeouts.get(nearest(&self.timeouts, seconds)).copied()
-    }
-
-    /// The scenario with a timeout or with its own, and the values for `--set` that give it.
-    pub(crate) fn with_timeout(
-        &self,
-        timeout: Option<f64>,
-    ) -> Result<(Scenario, Vec<Assignment>), Error> {
-        let Some(timeout) = timeout else {
-            return Ok((self.scenario().clone(), self.changes.clone()));
-        };
-        let assignments = self.settings.with_timeout(timeout)?.assignments;
-        let mut changes = self.changes.clone();
-        for assignment in &assignments {
-            changes.push(Assignment::parse("--set", assignment)?);
-        }
-        Ok((self.settings.scenario_with(&assignments)?, changes))
-    }
-}
-
-/// The timeouts that fit into a run, and are not too short for the topology. An election timeout,
-/// for example, must be longer than the interval.
-fn valid_timeouts(settings: &Settings) -> Vec<f64> {
-    let mut timeouts = settings.timeouts.values.clone();
-    timeouts.retain(|timeout| *timeout < settings.current.duration.seconds());
-    let first_valid = timeouts.partition_point(|timeout| settings.with_timeout(*timeout).is_err());
-    timeouts.split_off(first_valid)
 }
 
 /// The paths of the keys by which faults select the leader.

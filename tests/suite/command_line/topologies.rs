@@ -33,7 +33,7 @@ fn table(arguments: &[&str]) -> CsvTable {
 }
 
 #[test]
-fn each_row_has_the_same_crashes_its_detection_time_and_a_command_that_repeats_it() {
+fn each_row_has_the_same_crashes_the_same_timeout_and_a_command_that_repeats_it() {
     let own = CsvTable::parse(
         &hbsim_with_input(CLUSTER, &["run", "-", "--format", "csv", "--all-columns"]).stdout,
     );
@@ -49,9 +49,7 @@ fn each_row_has_the_same_crashes_its_detection_time_and_a_command_that_repeats_i
     for row in rows.rows() {
         let kind = row.text("topology");
         assert_eq!(row.text("crashes"), own.first().text("crashes"), "{kind}");
-        let [goal, found] =
-            [own.first(), row].map(|row| row.number("detected_s_mean").expect("a time"));
-        assert!((found / goal - 1.0).abs() <= 0.05, "{kind}: {found}");
+        assert_eq!(row.text("timeout_s"), "6", "{kind}");
 
         let command = row.text("command").replace('\'', "");
         let words: Vec<&str> =
@@ -90,20 +88,12 @@ fn stored_results_give_the_same_report() {
 }
 
 #[test]
-fn a_topology_gets_the_timeout_that_matches_even_if_a_run_warns_of_it() {
-    let arguments = ["--set", "timeout=2s", "--topologies", "gossip", "--format", "csv"];
-    let rows = CsvTable::parse(&compare(&arguments).stdout);
-    let own = rows.first();
-    let gossip = rows.rows().nth(1).expect("a row");
-    assert_eq!((gossip.text("unmatched"), gossip.text("finding")), ("", ""));
-    // The table shows the price instead.
-    let [few, many] = [own, gossip].map(|row| row.number("false_positives").expect("a count"));
-    assert!(many > 10.0 * few, "{few} and {many}");
-
-    let timeout = format!("timeout={}s", gossip.text("timeout_s"));
-    let run =
-        hbsim_with_input(CLUSTER, &["check", "-", "--set", "topology=gossip", "--set", &timeout]);
-    assert!(run.stderr.contains("is too short"), "{}", run.stderr);
+fn the_added_crash_avoids_the_planned_faults() {
+    for timing in ["at='30s',for='1m'", "at='40s'"] {
+        let faults = format!("faults=[{{kind='partition',isolate='n0..n18',{timing}}}]");
+        let rows = table(&["--set", &faults, "--replications", "10", "--topologies", "gossip"]);
+        assert_eq!(rows.column("detected"), ["10", "10"], "{timing}");
+    }
 }
 
 #[test]
@@ -201,18 +191,6 @@ fn a_minority_becomes_the_majority_when_the_others_crash() {
         &[&["run", "-", "--format", "csv", "--all-columns"][..], &changes].concat(),
     );
     assert_eq!(CsvTable::parse(&output.stdout).first().number("detection_s_max"), Some(40.0));
-}
-
-#[test]
-fn a_detection_time_that_no_timeout_gives_is_marked() {
-    let closed = [
-        "--set",
-        "network={transport='tcp',on_disconnect='suspect'}",
-        "--set",
-        "faults.0.connections=refused",
-    ];
-    let rows = table(&[&closed[..], &["--topologies", "gossip"]].concat());
-    assert_eq!(rows.column("unmatched"), ["", "slower"]);
 }
 
 #[test]

@@ -34,10 +34,8 @@ pub struct Runner<'a> {
     /// What happens if a run has a message that is too large for UDP. If true, the run is stored
     /// with `traffic.too_large`, and only its cell has no result. If false, the whole plan fails.
     pub tolerates_oversized_messages: bool,
-    /// If set, only this many runs of each cell are simulated, as a preview before the main work is
-    /// planned. These runs do not count as progress, because the progress would go backwards when
-    /// the main work is added.
-    pub preview: Option<u32>,
+    /// False for runs that follow the main work, because they would make the progress go backwards.
+    pub counts_as_progress: bool,
 }
 
 /// The scenarios of a group. They are read when its first unit starts, and dropped when its last
@@ -53,7 +51,7 @@ impl Runner<'_> {
             threads: 1,
             detector: None,
             tolerates_oversized_messages: plan.cells() > 1,
-            preview: None,
+            counts_as_progress: true,
         }
     }
 
@@ -131,7 +129,6 @@ impl Runner<'_> {
         plan.units().filter(move |unit| {
             let mut cells = plan.cells_in_group(unit.group).iter();
             plan.shard_of(*unit, self.shard.count) == self.shard
-                && self.preview.is_none_or(|runs| unit.run < runs)
                 && cells.any(|cell| !journal.contains(plan.run_id(*cell, unit.run)))
         })
     }
@@ -140,7 +137,7 @@ impl Runner<'_> {
     /// only a rough measure of time, but the groups take turns, so the errors cancel out once each
     /// group has had a run.
     fn work(&self, group: u32) -> u64 {
-        if self.preview.is_some() { 0 } else { self.plan.cost(group).messages.max(1.0) as u64 }
+        if self.counts_as_progress { self.plan.cost(group).messages.max(1.0) as u64 } else { 0 }
     }
 
     /// `position` is the place of the unit in the order in which units are started.

@@ -4,7 +4,7 @@
 //! at an interval of 2 s, a timeout of 7 s is `misses = 3` and `margin = "1s"`. An election needs a
 //! range, whose ends keep their ratio: 150 to 300 ms becomes 7 to 14 s.
 
-use hbsim_base::units::Span;
+use hbsim_base::units::{Span, round_with};
 use hbsim_engine::detectors::{TimeoutKey, in_one_unit};
 use hbsim_engine::topologies::DetectionModel;
 
@@ -55,7 +55,6 @@ pub(super) fn keys_of_timeout(
     timeout: Span,
     interval: Option<Span>,
     margin_is_literal: bool,
-    round_seconds: fn(f64) -> f64,
 ) -> Option<Vec<String>> {
     let counts_misses =
         scenario.detector.kind.implementation().timeout_key() == TimeoutKey::MissesAndMargin;
@@ -68,7 +67,8 @@ pub(super) fn keys_of_timeout(
         }
         (ELECTION_TIMEOUT, DetectionModel::ElectionTimeout { min, max, .. }) => {
             let ratio = (max.seconds() / min.seconds()).max(NARROWEST_ELECTION_RANGE);
-            let longest = Span::from_seconds(round_seconds(timeout.scaled(ratio).seconds()));
+            let longest =
+                Span::from_seconds(round_with(timeout.scaled(ratio).seconds(), 2, f64::ceil));
             let [new_min, new_max] = [timeout, longest].map(in_one_unit);
             Some(vec![
                 format!("{ELECTION_TIMEOUT}=[\"{new_min}\",\"{new_max}\"]"),
