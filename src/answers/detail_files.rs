@@ -63,9 +63,11 @@ impl DetailFiles {
         run_table
             .columns
             .extend(RUN_METRICS.map(|metric| DataColumn::new(metric.name(), Presence::Always)));
+        let has_all_columns = !matches!(format, DataFormat::Csv { all_columns: false });
         for column in &summary.columns {
             if let Some(metric) = Metric::from_name(&column.name)
                 && !RUN_METRICS.contains(&metric)
+                && (column.presence != Presence::OnRequest || has_all_columns)
             {
                 metrics.push(metric);
                 run_table.columns.push(column.clone());
@@ -101,8 +103,7 @@ impl DetailFiles {
                 }
             }
 
-            let estimates = Estimates::of(std::slice::from_ref(record));
-            row.extend(self.metrics.iter().map(|metric| value_cell(estimates.get(*metric))));
+            row.extend(Estimates::values_in(record, &self.metrics).into_iter().map(value_cell));
             row.push(record.digest.to_string());
             self.runs.add(&row)?;
         }

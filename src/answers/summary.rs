@@ -174,7 +174,7 @@ impl Summary {
         let mut cells = self.setting.to_vec();
         cells.extend(RESULT_COLUMNS.iter().map(|(column, _)| match *column {
             Replications => self.replications.to_string(),
-            Value(metric) => value_cell(self.estimate(metric)),
+            Value(metric) => value_cell(self.estimates.value(metric)),
             Low(metric) => number_cell(interval(metric).map(|ends| ends.low)),
             High(metric) => number_cell(interval(metric).map(|ends| ends.high)),
             FirstFinding => self.findings.first().map_or("", |finding| finding.mark()).to_owned(),
@@ -334,10 +334,6 @@ pub(super) fn number_cell(number: Option<f64>) -> String {
     number.map_or(String::new(), precise_number)
 }
 
-pub(super) fn value_cell(estimate: Option<Estimate>) -> String {
-    match estimate {
-        Some(estimate) if estimate.value == f64::INFINITY => "inf".to_owned(),
-        Some(estimate) => precise_number(estimate.value),
-        None => String::new(),
-    }
+pub(super) fn value_cell(value: Option<f64>) -> String {
+    if value == Some(f64::INFINITY) { "inf".to_owned() } else { number_cell(value) }
 }

@@ -8,7 +8,7 @@
 //! longest wrong opinion that the majority shared, or else the first wrong opinion or crash.
 
 use hbsim_base::error::Error;
-use hbsim_base::units::Span;
+use hbsim_base::units::{Span, Time};
 use hbsim_report::Report;
 use hbsim_sim::events::EventFilter;
 use hbsim_sim::model::Authority;
@@ -16,7 +16,7 @@ use hbsim_sim::repeatability::not_deterministic;
 use hbsim_sim::results::{Cause, History, Outcome, WrongOpinion};
 use hbsim_sim::runner::RunControl;
 use hbsim_sim::scenario::Scenario;
-use hbsim_sim::single_run::{TracedRun, run_in_detail, run_traced};
+use hbsim_sim::single_run::{TracedRun, run_traced, run_until};
 use serde::{Deserialize, Serialize};
 
 use super::command_line::command_about;
@@ -121,14 +121,15 @@ fn diagnose(
     topic: Topic,
     control: &RunControl,
 ) -> Result<Option<Report>, Error> {
-    let simulate = |filter| {
-        run_in_detail(scenario, run, filter, control).ok_or_else(|| control.reason_to_stop())
+    let simulate = |until, filter| {
+        run_until(scenario, run, until, filter, control).ok_or_else(|| control.reason_to_stop())
     };
     // Unless each opinion is a verdict, only the history says which ones the cluster has acted on.
     // A run keeps its history if it has an event filter, even one that selects nothing.
     let authority = scenario.topology_properties().authority;
     let needs_history = authority != Authority::FirstObserver;
-    let output = simulate(needs_history.then(EventFilter::nothing))?;
+    let output =
+        simulate(Time::ZERO + scenario.duration, needs_history.then(EventFilter::nothing))?;
     let outcome = &output.outcome;
     let history = if needs_history { output.history.as_ref() } else { None };
 
@@ -142,7 +143,15 @@ fn diagnose(
     };
     let (number, kind) = topic.find_incident(outcome, run)?;
     let mut incident = Incident { scenario, run, number, kind, outcome, history };
-    let details = simulate(Some(incident.event_filter()))?;
+
+    // Recording events is slow, so it stops with the incident. But a crashed node can count as alive
+    // again much later.
+    let filter = incident.event_filter();
+    let until = match kind {
+        IncidentKind::Crash(_) if outcome.longest_overlooked > Span::ZERO => outcome.end,
+        _ => filter.until.just_after().min(outcome.end),
+    };
+    let details = simulate(until, Some(filter))?;
     let events = details.event_log;
     if let IncidentKind::Crash(_) = kind {
         incident.history = details.history.as_ref();
@@ -151,7 +160,7 @@ fn diagnose(
     let mut settings = Settings::of(input.document()?, input.input_files())?;
     settings.allows_warnings = true;
     let outcome_with =
-        |changes: &[String]| repeat(incident, settings.scenario_with(changes).ok()?, control);
+        |changes: &[String]| repeat(incident, &settings.scenario_with(changes).ok()?, control);
 
     // Users of a real system can only change its parameters.
     let has_parameters =
@@ -188,15 +197,16 @@ fn diagnose(
 
 /// Repeats the run of an incident in a changed scenario. `None` if the run was stopped, or would
 /// prove nothing.
-fn repeat(incident: Incident<'_>, mut changed: Scenario, control: &RunControl) -> Option<Outcome> {
-    let Incident { scenario, run, kind, .. } = incident;
+fn repeat(incident: Incident<'_>, changed: &Scenario, control: &RunControl) -> Option<Outcome> {
+    let Incident { scenario, run, kind, outcome, .. } = incident;
+    let mut until = outcome.end;
 
     // The run can end with the incident. But a change could just delay the harm, even beyond the
     // end of the run, so simulate one more timeout.
     if let IncidentKind::WrongOpinion(opinion) = kind {
-        let end_of_incident = opinion.end.just_after().since_start().min(scenario.duration);
+        let end_of_incident = opinion.end.just_after().min(outcome.end);
         let timeout = Span::from_seconds(changed.time_scale().longest_timeout);
-        changed.duration = end_of_incident + timeout;
+        until = end_of_incident + timeout;
 
         // It is no cure if the first leader is only elected after the incident.
         let is_longer =
@@ -208,7 +218,7 @@ fn repeat(incident: Incident<'_>, mut changed: Scenario, control: &RunControl) -
             return None;
         }
     }
-    Some(run_in_detail(&changed, run, None, control)?.outcome)
+    Some(run_until(changed, run, until, None, control)?.outcome)
 }
 
 impl Topic {

@@ -44,6 +44,22 @@ impl Estimates {
         Estimates(Metric::ALL.iter().map(estimate).collect())
     }
 
+    /// The values of some metrics in one run. That is far faster than estimating all intervals.
+    pub fn values_in(run: &RunRecord, metrics: &[Metric]) -> Vec<Option<f64>> {
+        let runs = std::slice::from_ref(run);
+        let times = DetectedBy::ALL.map(|observers| PooledSamples::new(observers.samples(runs)));
+        let value = |metric: &Metric| match metric.formula() {
+            _ if !metric.applies_to(runs) => None,
+            MetricFormula::RareCount(count) => Some(count(run) as f64),
+            MetricFormula::Rate(events) => {
+                let (count, exposure) = events(run);
+                (exposure > 0.0).then_some(count as f64 / exposure)
+            }
+            formula => Some(formula.estimate(runs, &times, Bursts::NONE)?.value),
+        };
+        metrics.iter().map(value).collect()
+    }
+
     /// The estimate of a metric; `None` if there is nothing to measure.
     pub fn get(&self, metric: Metric) -> Option<Estimate> {
         self.0[metric as usize]

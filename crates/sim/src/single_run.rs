@@ -49,7 +49,7 @@ pub fn run_together(
     run: u32,
     control: &RunControl,
 ) -> Option<Vec<RunRecord>> {
-    let options = RunOptions { detector, details, event_filter: None };
+    let options = RunOptions { detector, details, event_filter: None, until: None };
     let outputs = simulate_scenarios(scenarios, options, run, control)
         .map_err(|end| end.stop_all(scenarios[0], Some(run), control))
         .ok()?;
@@ -65,7 +65,23 @@ pub fn run_in_detail(
     event_filter: Option<EventFilter>,
     control: &RunControl,
 ) -> Option<EngineOutput> {
-    let options = RunOptions { detector: None, details: RunDetails::WRONG_OPINIONS, event_filter };
+    run_until(scenario, run, Time::ZERO + scenario.duration, event_filter, control)
+}
+
+/// The same with another end. Up to the earlier of the two ends, both runs have the same events.
+pub fn run_until(
+    scenario: &Scenario,
+    run: u32,
+    until: Time,
+    event_filter: Option<EventFilter>,
+    control: &RunControl,
+) -> Option<EngineOutput> {
+    let options = RunOptions {
+        detector: None,
+        details: RunDetails::WRONG_OPINIONS,
+        event_filter,
+        until: Some(until),
+    };
     let outputs = simulate_scenarios(&[scenario], options, run, control)
         .map_err(|end| end.stop_all(scenario, Some(run), control))
         .ok()?;
@@ -91,6 +107,7 @@ pub fn run_traced(
         detector: None,
         details: RunDetails::WRONG_OPINIONS,
         event_filter: Some(event_filter),
+        until: None,
     };
     match simulate_scenarios(&[scenario], options, run, control) {
         Ok(outputs) => Ok(TracedRun::Complete(Box::new(checked_single_output(outputs, scenario)?))),
@@ -129,6 +146,7 @@ pub fn run_planned(
         random_streams: planned.random_streams,
         count_from: planned.measured.start,
         end: planned.measured.end,
+        planned_end: planned.measured.end,
         details: RunDetails::NONE,
         event_filter: None,
         keeps_history: true,
@@ -152,6 +170,8 @@ pub struct RunOptions<'a> {
     pub details: RunDetails,
     /// Selects the events that are logged; `None` for no log.
     pub event_filter: Option<EventFilter>,
+    /// Ends the run at this time, instead of after its duration.
+    pub until: Option<Time>,
 }
 
 /// Why a run has no results.
@@ -180,7 +200,7 @@ pub fn simulate_scenarios(
     run: u32,
     control: &RunControl,
 ) -> Result<Vec<EngineOutput>, EarlyEnd> {
-    let RunOptions { detector, details, event_filter } = options;
+    let RunOptions { detector, details, event_filter, until } = options;
     let scenario = scenarios[0];
     let cluster = scenario.cluster();
     let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
@@ -194,7 +214,8 @@ pub fn simulate_scenarios(
         faults: &faults,
         random_streams,
         count_from: Time::ZERO + scenario.warmup,
-        end,
+        end: until.unwrap_or(end),
+        planned_end: end,
         details,
         keeps_history: event_filter.is_some()
             || scenarios.iter().any(|scenario| scenario.clients.is_some()),

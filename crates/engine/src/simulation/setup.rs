@@ -36,6 +36,9 @@ pub struct RunSetup<'a> {
     pub count_from: Time,
     /// The end of the run.
     pub end: Time,
+    /// The end for which the faults were planned. A repetition may stop at another time, but must
+    /// follow the same sample of members.
+    pub planned_end: Time,
     /// What to keep besides the counts.
     pub details: RunDetails,
     /// The events to record, if any. A run that records events has only one detector.
@@ -140,7 +143,7 @@ pub struct RestartPolicy {
 
 /// What all detectors of a run share with the event loop.
 pub(super) fn run_facts(setup: &RunSetup<'_>, properties: &Properties) -> RunFacts {
-    let RunSetup { cluster, network, faults, random_streams, end, .. } = *setup;
+    let RunSetup { cluster, network, faults, random_streams, planned_end, .. } = *setup;
 
     // For speed, members are stored in the order of their heartbeats: see `node_order`. If all get
     // the same rank, they stay in the order of their numbers.
@@ -159,7 +162,7 @@ pub(super) fn run_facts(setup: &RunSetup<'_>, properties: &Properties) -> RunFac
             cluster.members,
             links_of,
             faults,
-            end,
+            planned_end,
             random_streams,
         ));
     }
@@ -186,7 +189,7 @@ pub(super) fn failure_detector<D: Detector>(
     let RunSetup { network, random_streams, count_from, .. } = *setup;
     let score_options = ScoreOptions {
         count_from,
-        measured: setup.end.max(count_from) - count_from,
+        measured: setup.planned_end.max(count_from) - count_from,
         requires_recovery: policy.verdict.requires_recovery(),
         lists_wrong_opinions: setup.details.wrong_opinions,
         has_restarts: setup.restart.is_some(),

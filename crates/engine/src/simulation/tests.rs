@@ -174,6 +174,7 @@ fn simulate_topology<T: FullTopology>(
         restart: None,
         load: None,
         startup: Span::ZERO,
+        planned_end: at(end),
         event_filter: None,
     };
     simulate_run(topology, topology.properties(run.cluster), &run, &[policy], control)?.pop()

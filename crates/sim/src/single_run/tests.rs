@@ -150,3 +150,23 @@ fn assert_a_time_range_equals_its_part(whole: &RecordedEvents, name: &str, scena
     before.sort_unstable();
     assert_eq!(before, lasting, "{name}");
 }
+
+#[test]
+fn a_run_that_stops_early_follows_the_same_sample_as_the_whole_run() {
+    let text = "duration = '2m'\ncluster.nodes = 200
+        topology = { kind = 'gossip', follow = 'sample' }
+        detector = { kind = 'timeout', timeout = '4s' }
+        faults = [{ kind = 'crash', nodes = 'random:5', at = '90s' },
+            { kind = 'pause', nodes = 'each', mtbf = '5m', for = '2s' }]";
+    let scenario = Scenario::from_toml(text).expect("it is valid");
+    let early = Time::ZERO + Span::from_secs(20);
+    let [short, whole] = [early, Time::ZERO + scenario.duration].map(|until| {
+        let output = run_until(&scenario, 0, until, None, &RunControl::default());
+        let opinions = output.expect("nothing stops it").outcome.wrong_opinions;
+        Vec::from_iter(
+            opinions.iter().filter(|one| one.start < early).map(|one| (one.start, one.pair)),
+        )
+    });
+    assert!(!short.is_empty());
+    assert_eq!(short, whole);
+}

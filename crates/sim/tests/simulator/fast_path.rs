@@ -16,7 +16,12 @@ use hbsim_test_support::built_in;
 pub(crate) fn compare_both_ways(scenario: &Scenario, description: &str) -> EngineOutput {
     let [fast, slow] = [true, false].map(|is_used| {
         let control = RunControl::default().with_fast_path(is_used);
-        let options = RunOptions { detector: None, details: RunDetails::ALL, event_filter: None };
+        let options = RunOptions {
+            detector: None,
+            details: RunDetails::ALL,
+            event_filter: None,
+            until: None,
+        };
         simulate_scenarios(&[scenario], options, 0, &control)
             .ok()
             .expect("nothing stops it")
