@@ -29,22 +29,8 @@ function falsePositivesUntil({ recording }: Run, time: number): number {
 
 export const isOverloaded = ({ recording }: Run) => Boolean(recording.metrics.messages_dropped);
 
-/** The messages per second that reach the busiest machine, whether or not it can read them all. */
-function loadOf({ title, usual }: Run): number {
-  const [all, ofBusiest] = [usual?.messages_per_s ?? 0, usual?.busiest_node_messages_per_s ?? 0];
-  switch (title) {
-    case "centralized":
-      return all;
-    // The other half are the probes that the monitor sends.
-    case "pull":
-      return all / 2;
-    // A node sends about as many tables as it gets.
-    case "gossip":
-      return ofBusiest / 2;
-    default:
-      return ofBusiest;
-  }
-}
+/** The messages per second that the busiest machine sends and receives, as in the tables of hbsim. */
+const loadOf = ({ usual }: Run) => usual?.busiest_node_messages_per_s ?? 0;
 
 export interface Row {
   name: string;
