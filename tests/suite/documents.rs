@@ -43,7 +43,7 @@ use code_block::{CodeBlock, Command, Page};
 use command_folder::{CommandFolder, OutputCache};
 
 /// The start of each command that is not run, and the reason.
-const NOT_RUN: [(&str, &str); 15] = [
+const NOT_RUN: [(&str, &str); 14] = [
     ("packages/web/", "a step of .ci/web"),
     ("HBSIM_PLAYGROUND=", "needs the page, which .ci/web builds"),
     (".ci/", "runs this test, or takes many minutes"),
@@ -60,7 +60,6 @@ const NOT_RUN: [(&str, &str); 15] = [
     ("cargo test", "runs this test"),
     ("SNAPSHOTS=", "changes stored results"),
     ("cargo run --release --manifest-path benches/", "takes minutes; a step of .ci/all"),
-    ("ping ", "takes an hour and needs a network"),
     ("results/", "studies.rs runs the commands that write there"),
 ];
 

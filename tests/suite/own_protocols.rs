@@ -355,11 +355,16 @@ fn what_cannot_work_is_refused_with_its_reason() {
         ("run", json!({}), &["topology=faulty", "mistake=tiny-delays"], "it causes a storm"),
         ("check", json!({}), &["topology=faulty", "mistake=global-state"], "is not deterministic"),
         ("tune", json!({ "detect": "9s" }), &[own], "name it with --over"),
-        ("compare_topologies", json!({ "topologies": ["everybody"] }), &[], "hbsim cannot vary"),
     ] {
         let error = answer(command, fields, changes).expect_err(text).to_string();
         assert!(error.contains(text), "{changes:?}: {error}");
     }
+}
+
+#[test]
+fn a_protocol_with_its_own_detector_keeps_it_in_a_comparison() {
+    let report = answer("compare_topologies", json!({ "topologies": ["everybody"] }), &[]);
+    assert!(report.expect("it can be compared").to_text(false).contains("its own"));
 }
 
 #[test]

@@ -23,7 +23,9 @@ fn delay(round_trip_s: f64) -> String {
 
 #[test]
 fn every_topology_evicts_busy_nodes_unless_a_separate_thread_has_the_heartbeats() {
-    for kind in ["centralized", "pull", "gossip", "hierarchical", "peers", "swim"] {
+    // Without a limit, pull gets a late reply every few seconds, and evicts nobody.
+    let pull = "pull --set probe_timeout=1s";
+    for kind in ["centralized", pull, "gossip", "hierarchical", "peers", "swim"] {
         let scenario = format!("surge --set topology.kind={kind}");
         assert!(metric("false_positives_overload", &scenario) > 0.0, "{kind}");
         let cured = format!("{scenario} --set heartbeats_by=process");

@@ -66,7 +66,7 @@ fn means_of_runs_and_of_detections_equal_the_summary() {
     for (command, keys) in [
         ("run gossip", &[][..]),
         ("run 4-monitor-dies --set expect=[]", &[]),
-        ("compare gossip --topologies pull", &[]),
+        ("compare gossip --topologies pull", &["topology"]),
         ("compare first first restarting-nodes", &["scenario"]),
         ("sweep first --sweep topology=pull,gossip --sweep loss=0,0.2", &["topology_kind", "loss"]),
     ] {

@@ -127,7 +127,7 @@ pub enum FaultEffect {
 
 impl FaultEffect {
     /// The nodes on the first side of a partition, or those whose links are degraded.
-    pub(crate) fn named_nodes(&self) -> impl Iterator<Item = NodeId> {
+    pub fn named_nodes(&self) -> impl Iterator<Item = NodeId> {
         nodes_in(self.named_sides().first().map_or(&[], Vec::as_slice))
     }
 

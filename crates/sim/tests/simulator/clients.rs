@@ -146,7 +146,8 @@ fn a_write_conflicts_if_it_reaches_the_old_leader() {
         ("latency_factor=1000", 24_000.0),
         // TCP has time to send each request twice.
         ("loss=0.5", 18_000.0),
-        ("loss=0.5,latency_factor=1000", 18_000.0),
+        // A round trip of 200 ms leaves no time for that.
+        ("loss=0.5,latency_factor=1000", 12_000.0),
         ("loss=1,for='3m'", 6000.0),
     ] {
         let fault = format!("faults.1={{kind='degrade',nodes='n0',at='1m',{degradation}}}");

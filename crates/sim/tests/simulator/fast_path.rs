@@ -88,7 +88,7 @@ fn a_reply_that_arrives_after_counted_rounds_has_the_same_effect() {
         cluster.nodes = 8
         topology = { kind = 'centralized', acknowledge = true, announce = true, interval = '1s', schedule = 'fixed-delay', jitter = [-0.9, 0.9] }
         network = { latency = { kind = 'log-normal', median = '20ms', p99 = '50ms', floor = '30ms' }, loss = 0.0, links = [{ from = 'n0..n1', to = 'all', loss = 0.1, transport = 'tcp' }] }
-        detector = { kind = 'chen', margin = '2s', check = { every = '1s' } }
+        detector = { kind = 'phi', check = { every = '1s' } }
         verdict = { successes = 3 }
         faults = [
           { kind = 'crash', nodes = 'each', every = '31s', for = '2.9s' },

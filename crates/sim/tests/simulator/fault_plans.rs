@@ -214,7 +214,8 @@ const MIXED: [&str; 10] = [
      for = '5s'",
     "kind = 'slow'\nnodes = 'n2..n5'\nadded_delay = '5ms'\nat = { between = ['1m', '50m'] }",
     "kind = 'clock'\nnodes = 'each'\ndrift = 300\nat = '0s'",
-    "kind = 'partition'\ngroups = ['n0..n4', 'n5..n9']\nmtbf = '7m'\n\
+    // Groups of all members would also get the monitors: see `generated::same_world`.
+    "kind = 'partition'\ngroups = ['n0..n4', 'n5..n8']\nmtbf = '7m'\n\
      for = { kind = 'gamma', mean = '1m', shape = 2 }",
     "kind = 'partition'\nisolate = 'n1..n3'\nevery = '4m'\nfor = '6m'",
     "kind = 'partition'\nisolate = 'each'\nmtbf = '20m'\nfor = '10s'\ndirection = 'in'",

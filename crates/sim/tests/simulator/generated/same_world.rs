@@ -140,7 +140,14 @@ fn faults_of_links(scenario: &Scenario, left_out: &[usize]) -> Vec<String> {
                     );
                 }
             }
-            FaultEffect::Degradation(_) => (),
+            FaultEffect::Degradation(_) => {
+                let members =
+                    Vec::from_iter(effect.named_nodes().filter(|node| cluster.is_member(*node)));
+                if members.is_empty() && node.is_none() {
+                    continue;
+                }
+                text += &format!("{members:?}");
+            }
             _ => continue,
         }
         effects.insert(fault_id, text);

@@ -96,9 +96,11 @@ fn the_use_of_connections_decides_when_an_outage_ends() {
     for (keys, outage, arrival, lateness) in [
         // Retransmissions after 13.3 s and 26.6 s. After the first long timeout, the next ones fall
         // on a slot of the timer wheel.
-        ("", LONG, 37.634, slot),
+        ("rto = '208ms'", LONG, 37.634, slot),
+        // By default, the round trip makes that 228 ms, and 64 times that outlasts the outage.
+        ("", LONG, 25.602, 2.0 * slot),
         // Only acknowledgements are blocked. Each of the eight timeouts begins one latency later.
-        ("", "for = '15s'\ndirection = 'in'", 37.724, 3.0 * slot),
+        ("rto = '208ms'", "for = '15s'\ndirection = 'in'", 37.724, 3.0 * slot),
         // The heartbeat of 12 s waits for the lost one. Its acknowledgement causes the
         // retransmission.
         ("rto = '5s'", "for = '1s'", 12.02, no_slot),
@@ -132,7 +134,7 @@ fn long_retransmissions_are_late_by_a_random_time() {
     let topology = push_aligned();
     let detector = timeout_detector(1.5);
     let latency = Constant(LATENCY);
-    let outage = "network.transport = 'tcp'\n\
+    let outage = "network.transport = 'tcp'\nnetwork.rto = '208ms'\n\
         faults = [{ kind = 'partition', isolate = 'm0', at = '10.5s', for = '40s' }]\n";
     let experiment = Experiment { topology, detector, latency, ..Experiment::default() };
 
