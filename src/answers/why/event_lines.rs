@@ -266,10 +266,12 @@ impl EventDescriber<'_> {
         }
 
         let [silent, timeout] = [now, deadline].map(|end| format_duration(end.max(since) - since));
+        let ignores_late_replies = self.context.scenario.round_trip_limit().is_some();
+        let heartbeat = if ignores_late_replies { "timely reply" } else { "heartbeat" };
         if silent == timeout {
-            format!("it received no heartbeat for more than {timeout}")
+            format!("it received no {heartbeat} for more than {timeout}")
         } else {
-            format!("it received no heartbeat for {silent}, and the timeout is {timeout}")
+            format!("it received no {heartbeat} for {silent}, and the timeout is {timeout}")
         }
     }
 }
