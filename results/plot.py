@@ -49,17 +49,19 @@ def draw_curves() -> None:
 def draw_columns() -> None:
     rows = pd.read_csv(RESULTS / "topologies/summary.csv", index_col="topology")
     columns = {
+        "mean detection time (s)": rows.detected_s_mean,
         "false positives per run": rows.false_positives_per_run,
+        "wrong opinions per run": rows.wrong_opinions / rows.replications,
         "messages per second": rows.messages_per_s,
         "kB per second": rows.bytes_per_s / 1000,
         "extra nodes": rows.extra_nodes,
         "busiest node: messages per s": rows.busiest_node_messages_per_s,
         "undetected if one node dies (%)": 100 * rows.undetected_share_without_worst_node,
     }
-    figure, panels = pyplot.subplots(2, 3, figsize=(9, 4), sharey=True)
+    figure, panels = pyplot.subplots(2, 4, figsize=(11.5, 4), sharey=True)
     for axes, (title, values) in zip(panels.flat, columns.items()):
         bars = axes.barh(rows.index, values, color=[STYLES[topology]["color"] for topology in rows.index])
-        axes.bar_label(bars, fmt="{:.3g}", padding=3)
+        axes.bar_label(bars, fmt=lambda value: f"{float(f'{value:.3g}'):,g}", padding=3)
         axes.set_title(title, fontsize="medium")
         axes.set(xticks=[], xlim=(0, 1.25 * values.max()))
         axes.grid(False)

@@ -29,7 +29,7 @@ pub(crate) fn table_of(rows: &Alternatives, columns: &[Column]) -> ReportTable {
 
     // Who decides explains why wrong opinions and false positives differ.
     let position = columns.iter().position(|column| column.metric == Metric::WrongOpinions);
-    let (before, after) = columns.split_at(position.unwrap_or(columns.len()));
+    let (before, after) = columns.split_at(position.map_or(columns.len(), |position| position + 1));
     add_columns(rows, &mut table, before);
     if rows.shared(|one| one.basis.decided_by).is_none() {
         table.add_column("decided by", rows.all.iter().map(|one| one.basis.decided_by.to_owned()));
