@@ -195,13 +195,7 @@ impl Alternative {
         self.finding
             .map(Finding::mark)
             .or(self.basis.inactive.is_some().then_some("incomplete"))
-            .or(self.loses_sight().then_some("loses sight"))
-    }
-
-    /// Whether a region is out of sight for longer than a few lost reports would explain.
-    fn loses_sight(&self) -> bool {
-        let usual_detection_s = self.timeout.map_or(0.0, Span::seconds);
-        self.value(Metric::OutOfSight).is_some_and(|seconds| seconds > usual_detection_s / 2.0)
+            .or(self.has(Metric::OutOfSight).then_some("loses sight"))
     }
 
     /// The main causes of its false positives or failed requests; empty for other columns.

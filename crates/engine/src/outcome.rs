@@ -141,7 +141,7 @@ impl Scorer {
         }
         if cluster.globals > 0 {
             outcome.silent_regions = Some(self.silent_regions);
-            outcome.out_of_sight_nanos = self.sight.is_lost.nanos_until(end);
+            outcome.out_of_sight = self.sight.finish(end);
         }
         outcome.sample = sampling::sample_of_members(
             &self.measurement,
@@ -178,7 +178,7 @@ impl Scorer {
         self.wrong_opinions.condition_changed(change, now);
         self.uptime.condition_changed(change, verdicts, now);
         self.restarts.condition_changed(change, now);
-        self.sight.update(now);
+        self.sight.condition_changed(change, now);
         if change.begins(Condition::is_down) {
             for &subject in watched {
                 self.uptime.watching_changed(subject, -1, now);
@@ -266,15 +266,9 @@ impl Scorer {
         }
     }
 
-    /// A global monitor begins or ceases to miss the reports of a region.
-    pub(crate) fn set_region_silent(
-        &mut self,
-        global: NodeId,
-        region: u32,
-        is_silent: bool,
-        now: Time,
-    ) {
-        self.sight.set_silent(global, region, is_silent, now);
+    /// A global monitor has started or has heard of a region, and expects its next report.
+    pub(crate) fn expect_report(&mut self, global: NodeId, region: usize, due: Time, now: Time) {
+        self.sight.expect_report(global, region, due, now);
     }
 
     /// An observer receives a heartbeat, sent at `sent`, from a subject that it considers dead.

@@ -282,11 +282,13 @@ impl Scenario {
         properties
     }
 
-    /// The same, with the times by which a run weighs causes. Those take longer to calculate.
+    /// The same, with the times by which a run is scored. Those take longer to calculate.
     pub(crate) fn properties_of_run(&self) -> Properties {
         let mut properties = self.topology_properties();
         properties.heartbeats.gap_after_failure = time_scale::longest_gap_after_failure(self);
         properties.heartbeats.negligible_delay = time_scale::negligible_delay(self);
+        properties.heartbeats.timeout = Span::from_seconds(self.time_scale().timeout);
+        properties.heartbeats.first_within = time_scale::time_to_first_heartbeat(self, &properties);
         properties
     }
 
@@ -530,6 +532,11 @@ impl Scenario {
     pub fn message_delivery(&self) -> DeliveryConfig {
         let (_, packets) = self.message_size();
         self.network.default.of_messages(packets)
+    }
+
+    /// Whether the messages only arrive because TCP carries them.
+    pub fn needs_its_tcp(&self) -> bool {
+        self.network.has_tcp() && exceeds_datagram(self.message_size().0)
     }
 
     /// The error to report if messages are too large for UDP from the start. A message that grows

@@ -44,7 +44,8 @@ pub(super) fn of_network(rows: &Alternatives) -> Vec<String> {
 }
 
 pub(super) fn out_of_sight(rows: &Alternatives) -> Option<String> {
-    let seconds = |one: &Alternative| one.value(Metric::OutOfSight).filter(|_| one.loses_sight());
+    let seconds =
+        |one: &Alternative| one.value(Metric::OutOfSight).filter(|seconds| *seconds > 0.0);
     about_range(rows, seconds, short_duration, |time| {
         format!(
             "a region is out of sight for {time} per run, so its live and dead nodes look alike"

@@ -252,7 +252,7 @@ fn false_positive_columns(table: &Alternatives) -> Vec<Column> {
     }
 
     // A hierarchy makes no mistakes about a region of which it hears nothing.
-    if table.visible_rows().any(Alternative::loses_sight) {
+    if table.has_any(Metric::OutOfSight) {
         columns.push(OUT_OF_SIGHT);
     }
 

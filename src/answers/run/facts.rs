@@ -362,9 +362,11 @@ fn silent_regions_fact(report: &RunReport<'_>) -> Option<String> {
         }
         SilentRegion::Dead => "keep spares a region that is cut off, but misses its crash",
     };
-    let count = short_number(report.per_run(Metric::SilentRegions));
-    let time = short_duration(report.per_run(Metric::OutOfSight));
-    let text = format!("{count} per run, out of sight for {time} in all");
+    let mut text = short_number(report.per_run(Metric::SilentRegions)) + " per run";
+    let seconds = report.per_run(Metric::OutOfSight);
+    if seconds > 0.0 {
+        text += &format!(", out of sight for {}", short_duration(seconds));
+    }
     // A student is to find that key without help.
     if report.scenario.is_exercise() {
         return Some(text);

@@ -161,7 +161,7 @@ metrics! {
         .only_if(|run| run.outcome.unmonitored_nanos.is_some()),
     SilentRegions "silent_regions" => RareCount(|run| run.silent_regions().count)
         .only_if(|run| run.outcome.silent_regions.is_some()),
-    OutOfSight "out_of_sight_s" => Sum(|run| run.outcome.out_of_sight_nanos as f64 / NANOS_PER_S)
+    OutOfSight "out_of_sight_s" => Sum(|run| run.outcome.out_of_sight.seconds())
         .only_if(|run| run.outcome.silent_regions.is_some()),
     SilenceNoticedMean "silence_noticed_s_mean" =>
         Ratio(|run| run.silent_regions().seconds_and_count()),

@@ -93,7 +93,7 @@ impl Digest {
         }
         if let Some(silences) = outcome.silent_regions {
             self.add_durations(silences);
-            self.add_wide(outcome.out_of_sight_nanos);
+            self.add(outcome.out_of_sight.nanos());
         }
     }
 

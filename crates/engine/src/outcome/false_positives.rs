@@ -163,8 +163,9 @@ impl FalsePositives {
         let weight = self.measurement.weight_of(node);
 
         // A real cluster starts only once. So that is counted apart, unless the node stays down.
-        let options = self.measurement.options;
-        let is_short = subject.end.is_some_and(|end| (end - start).times(2) < options.measured);
+        let Measurement { options, properties, .. } = &self.measurement;
+        let is_short =
+            subject.end.is_some_and(|end| end - start <= properties.heartbeats.first_within);
         if is_at_start && is_short && !options.requires_recovery {
             self.at_start += weight;
             return;

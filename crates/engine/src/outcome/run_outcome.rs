@@ -90,7 +90,7 @@ pub struct Outcome {
     /// How long regions had been silent when a global monitor noticed it; `None` without one.
     pub silent_regions: Option<Durations>,
     /// The time in which too few global monitors heard of some region to decide about it.
-    pub out_of_sight_nanos: u128,
+    pub out_of_sight: Span,
     /// Set if the counts and times of living nodes are estimates from a sample of them.
     pub sample: Option<SampleOfMembers>,
     /// The first few members of that sample.

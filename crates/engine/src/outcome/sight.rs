@@ -2,54 +2,112 @@
 //!
 //! A global monitor that hears nothing of a region may keep its nodes marked up. That causes no false
 //! positive, but it is no success either: a crash in that region would go unnoticed.
+//!
+//! A silence counts from when a report is due. It only counts if it outlasts the timeout of the
+//! detector, because a single monitor would not have reacted to a shorter one either.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
-use hbsim_base::units::Time;
+use hbsim_base::units::{Span, Time};
 
-use super::gauge::Gauge;
 use super::measurement::Measurement;
-use crate::protocol::{NodeId, NodeRole};
+use crate::protocol::{NodeId, NodeRole, ProcessPart};
+use crate::truth::{Change, Condition};
 
 pub(super) struct Sight {
     measurement: Measurement,
-    /// For each silent region, the global monitors that miss its reports.
-    missed_by: BTreeMap<u32, BTreeSet<NodeId>>,
-    /// 1 while too few of them hear of some region to decide about it.
-    pub is_lost: Gauge,
+    /// For each region and global monitor, when the next report is due.
+    due: Vec<Vec<Time>>,
+    /// For each global monitor that is down or paused, since when. That is no silence of a region.
+    stopped_since: Vec<Option<Time>>,
+    /// When one of them last stopped or went on.
+    changed_at: Time,
+    /// Those of several regions can overlap.
+    silences: Vec<Range<Time>>,
 }
 
 impl Sight {
     pub(super) fn new(measurement: &Measurement) -> Sight {
-        let is_lost = Gauge::new(0, measurement.options.count_from);
-        Sight { measurement: measurement.clone(), missed_by: BTreeMap::new(), is_lost }
-    }
-
-    pub(super) fn set_silent(&mut self, global: NodeId, region: u32, is_silent: bool, now: Time) {
-        let globals = self.missed_by.entry(region).or_default();
-        if is_silent {
-            globals.insert(global);
-        } else {
-            globals.remove(&global);
+        Sight {
+            measurement: measurement.clone(),
+            due: Vec::new(),
+            stopped_since: vec![None; measurement.cluster.globals as usize],
+            changed_at: Time::ZERO,
+            silences: Vec::new(),
         }
-        self.update(now);
     }
 
-    /// Must follow each crash and restart, too.
-    pub(super) fn update(&mut self, now: Time) {
-        if self.missed_by.is_empty() {
+    pub(super) fn expect_report(&mut self, global: NodeId, region: usize, due: Time, now: Time) {
+        if region >= self.due.len() {
+            self.due.resize(region + 1, vec![due; self.stopped_since.len()]);
+        }
+        let global = self.measurement.cluster.number(global) as usize;
+        if self.is_long_overdue(self.due[region][global], now) {
+            self.note_silence(region, now);
+        }
+        self.due[region][global] = due;
+    }
+
+    pub(super) fn condition_changed(&mut self, change: Change, now: Time) {
+        let cluster = self.measurement.cluster;
+        if cluster.role(change.node) != NodeRole::Global {
             return;
         }
-        let Measurement { cluster, properties, facts, .. } = &self.measurement;
-        let is_running = |global: &NodeId| !facts.truth().of(*global).is_down();
-        self.missed_by.retain(|_, globals| {
-            globals.retain(is_running);
-            !globals.is_empty()
-        });
+        self.note_all_silences(now);
+        self.changed_at = now;
 
-        let running = cluster.nodes_with_role(NodeRole::Global).filter(is_running).count();
-        let quorum = properties.needed_to_decide.of_role.map_or(1, |(count, _)| count as usize);
-        let is_lost = self.missed_by.values().any(|globals| running - globals.len() < quorum);
-        self.is_lost.set(is_lost.into(), now);
+        let is_stopped = |condition: Condition| {
+            condition.is_down() || condition.halted.contains(ProcessPart::Whole)
+        };
+        let global = cluster.number(change.node) as usize;
+        if change.begins(is_stopped) {
+            self.stopped_since[global] = Some(now);
+        } else if change.ends(is_stopped)
+            && let Some(since) = self.stopped_since[global].take()
+        {
+            for of_region in &mut self.due {
+                of_region[global] += now - since;
+            }
+        }
+    }
+
+    /// The measured time in which any region was out of sight.
+    pub(super) fn finish(mut self, end: Time) -> Span {
+        self.note_all_silences(end);
+        self.silences.sort_by_key(|silence| silence.start);
+
+        let mut total = Span::ZERO;
+        let mut counted_until = Time::ZERO;
+        for silence in self.silences {
+            total += self.measurement.counted_span(silence.start.max(counted_until), silence.end);
+            counted_until = counted_until.max(silence.end);
+        }
+        total
+    }
+
+    fn note_all_silences(&mut self, now: Time) {
+        for region in 0..self.due.len() {
+            self.note_silence(region, now);
+        }
+    }
+
+    /// A region is in sight as long as a quorum of the global monitors hears of it.
+    fn note_silence(&mut self, region: usize, now: Time) {
+        let of_all = self.due[region].iter().zip(&self.stopped_since);
+        let mut due =
+            Vec::from_iter(of_all.filter(|(_, stopped)| stopped.is_none()).map(|(due, _)| *due));
+        due.sort_unstable();
+
+        let quorum =
+            self.measurement.properties.needed_to_decide.of_role.map_or(1, |(count, _)| count);
+        if let Some(&since) = due.iter().nth_back(quorum as usize - 1)
+            && self.is_long_overdue(since, now)
+        {
+            self.silences.push(since.max(self.changed_at)..now);
+        }
+    }
+
+    fn is_long_overdue(&self, due: Time, now: Time) -> bool {
+        now > due.saturating_add(self.measurement.properties.heartbeats.timeout)
     }
 }

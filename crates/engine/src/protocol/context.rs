@@ -154,8 +154,8 @@ pub(crate) trait Deciding {
     fn consider_dead(&mut self, subject: NodeId, reason: SuspicionReason);
     /// This node trusts `subject` again.
     fn trust(&mut self, subject: NodeId);
-    /// This global monitor begins or ceases to miss the reports of a region.
-    fn set_region_silent(&mut self, _region: u32, _is_silent: bool) {}
+    /// This global monitor expects the next report of a region at this time.
+    fn expect_report(&mut self, _region: usize, _due: Time) {}
     /// Declares `subject` dead for the cluster, where the protocol or its leader has the authority.
     fn declare_dead(&mut self, subject: NodeId);
 

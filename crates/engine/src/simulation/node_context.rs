@@ -330,10 +330,10 @@ impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
         }
     }
 
-    fn set_region_silent(&mut self, region: u32, is_silent: bool) {
+    fn expect_report(&mut self, region: usize, due: Time) {
         let global = self.state.node_order.node_at(self.node_index);
         for consequences in all_consequences(&mut self.state.detectors) {
-            consequences.scorer.set_region_silent(global, region, is_silent, self.state.now);
+            consequences.scorer.expect_report(global, region, due, self.state.now);
         }
     }
 

@@ -189,7 +189,6 @@ pub(super) fn failure_detector<D: Detector>(
     let RunSetup { network, random_streams, count_from, .. } = *setup;
     let score_options = ScoreOptions {
         count_from,
-        measured: setup.planned_end.max(count_from) - count_from,
         requires_recovery: policy.verdict.requires_recovery(),
         lists_wrong_opinions: setup.details.wrong_opinions,
         has_restarts: setup.restart.is_some(),

@@ -5,6 +5,7 @@
 
 use hbsim_base::units::{MinMax, Span};
 use hbsim_engine::monitoring::{HeartbeatTimestamp, VerdictPolicy};
+use hbsim_engine::protocol::Properties;
 use hbsim_engine::topologies::{DetectionModel, IntervalMode, TopologyConfig, WaitsFor};
 
 use super::Scenario;
@@ -270,4 +271,18 @@ pub(super) fn negligible_delay(scenario: &Scenario) -> Span {
     const FAR_SHORTER: f64 = 0.1;
     let timing = scenario.heartbeat_timing();
     timing.interval.min(timing.probe_timeout.unwrap_or(Span::LONGEST)).fraction(FAR_SHORTER)
+}
+
+/// Without a fault, the news that a node has started reaches the cluster well within this time.
+pub(super) fn time_to_first_heartbeat(scenario: &Scenario, properties: &Properties) -> Span {
+    /// This allows for a handshake, or for one lost heartbeat.
+    const MARGIN: u64 = 2;
+    let topology = scenario.topology_model();
+    let passing_on = match topology.detection {
+        DetectionModel::Reports { interval, .. } => interval,
+        _ if properties.heartbeats.are_relayed => properties.time_to_spread(scenario.cluster()),
+        _ => Span::ZERO,
+    };
+    (topology.heartbeat_schedule.interval_range().max + scenario.usual_round_trip() + passing_on)
+        .times(MARGIN)
 }

@@ -76,6 +76,7 @@ impl Global {
             let first_coordinator =
                 NodeId(config.coordinators_of(cluster, NodeId(members.start)).start);
             context.wake_at(deadline.just_after(), Timer::ReportTimeout(region_index));
+            context.expect_report(region_index as usize, now + config.uplink.interval);
             regions.push(Region {
                 last_coordinator: first_coordinator,
                 last_report_at: now,
@@ -109,11 +110,11 @@ impl Global {
         let region = &mut self.regions[region_index];
         region.last_coordinator = coordinator;
         region.last_report_at = now;
+        context.expect_report(region_index, now + config.uplink.interval);
 
         // A region has one timer. If that is set, it finds the new deadline when it expires.
         if !region.expects_report {
             region.expects_report = true;
-            context.set_region_silent(region_index as u32, false);
             let deadline = now + config.uplink.report_timeout();
             context.wake_at(deadline.just_after(), Timer::ReportTimeout(region_index as u32));
         }
@@ -146,7 +147,6 @@ impl Global {
         }
 
         region.expects_report = false;
-        context.set_region_silent(region_index, true);
         self.dead_coordinators[context.cluster().number(region.last_coordinator) as usize] = true;
         context.consider_dead(
             region.last_coordinator,

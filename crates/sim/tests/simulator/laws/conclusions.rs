@@ -124,11 +124,13 @@ fn a_node_that_is_cut_off_late_is_stuck_if_the_fault_never_ends() {
 
 #[test]
 fn the_start_is_counted_apart_unless_the_node_stays_down() {
-    let cut_off = "{ kind = 'partition', isolate = 'all', at = '5.9s', for = '9m' }";
+    let cut_off = "{ kind = 'partition', isolate = 'all', at = '5.9s', for = '1m' }";
+    let detour = "{ kind = 'degrade', nodes = 'all', added_latency = '1m', at = '0s', for = '2m' }";
     for (fault, change, apart, counted) in [
         ("", "seed=1", 100.0, 0.0),
         ("", "verdict.probation=1m", 0.0, 100.0),
         (cut_off, "seed=1", 0.0, 100.0),
+        (detour, "seed=1", 0.0, 100.0),
     ] {
         let results = five_nodes(fault, &["network.latency=6s", change]);
         assert_within(&results, FalsePositivesAtStart, apart..=apart);

@@ -74,18 +74,19 @@ fn a_machine_that_a_complete_partition_does_not_name_gets_a_side() {
     }
 }
 
-/// A silence is noticed after two or three seconds, and ends with the next report.
 #[test]
 fn a_region_is_out_of_sight_while_too_few_global_monitors_hear_of_it() {
     let cut_off = "{ kind = 'partition', isolate = 'region:us', at = '1m', for = '30s' }";
     let and_crash =
         format!("{cut_off}, {{ kind = 'crash', nodes = 'g0', at = '70s', for = '1m' }}");
     for (faults, keys, seconds) in [
-        (cut_off, "globals=1", 27.0..=29.0),
+        (cut_off, "globals=1", 29.0..=31.0),
         (cut_off, "globals=2", 0.0..=0.0),
-        (cut_off, "globals=2,quorum=2", 27.0..=29.0),
-        (&and_crash, "globals=1", 7.0..=8.0),
-        ("{ kind = 'crash', nodes = 'c-us-0', at = '1m' }", "coordinators=2", 0.0..=3.0),
+        (cut_off, "globals=2,quorum=2", 29.0..=31.0),
+        (&and_crash, "globals=1", 9.0..=10.1),
+        ("{ kind = 'crash', nodes = 'c-us-0', at = '1m' }", "coordinators=2", 0.0..=0.0),
+        ("{ kind = 'pause', nodes = 'g0', at = '1m', for = '1m' }", "globals=1", 0.0..=0.0),
+        (cut_off, "uplink={interval='15s'}", 29.0..=31.0),
     ] {
         let topology = format!("topology={{kind='hierarchical',{keys}}}");
         let results =
