@@ -174,19 +174,21 @@ impl Alternative {
     }
 
     /// What was observed in its runs, and what was left out of its scenario.
-    pub(super) fn notes(&self) -> String {
+    fn notes(&self) -> String {
+        let mut notes = vec![self.findings_text()];
+        notes.extend(self.basis.inactive.clone());
+        notes.retain(|note| !note.is_empty());
+        notes.join("; ")
+    }
+
+    pub(super) fn findings_text(&self) -> String {
         let mark = self.finding.map(Finding::mark);
         // A single goal is named above the table.
         let missed = self.goals.iter().filter(|goal| goal.grade == Grade::Missed);
         let names = Vec::from_iter(missed.map(|goal| goal.metric.name()));
         let misses = (self.goals.len() > 1 && !names.is_empty())
             .then(|| format!("misses {}", names.join(", ")));
-        let notes = [
-            self.why_no_result.as_deref(),
-            mark,
-            misses.as_deref(),
-            self.basis.inactive.as_deref(),
-        ];
+        let notes = [self.why_no_result.as_deref(), mark, misses.as_deref()];
         Vec::from_iter(notes.into_iter().flatten()).join("; ")
     }
 

@@ -4,10 +4,10 @@
 //! only a table, a chart or the CSV must learn that, too.
 
 use hbsim_base::units::percent;
-use hbsim_sim::model::Authority;
+use hbsim_sim::model::{Authority, FaultConfig};
 use hbsim_sim::scenario::Scenario;
 
-use super::setup::sides_text;
+use super::setup::{other_timeout_text, places_text, sides_text};
 
 const BY_MAJORITY: &str = "a majority";
 
@@ -16,17 +16,28 @@ pub(super) struct Basis {
     pub decided_by: &'static str,
     /// The faults and keys of the file that do not act in this row.
     pub inactive: Option<String>,
-    /// Where the machines stand that a partition does not name.
+    /// Where the monitors stand in a partition.
     pub sides: Option<String>,
     pub loss_of_large_messages: Option<f64>,
+    /// What else follows from their size.
+    pub large_messages: Option<&'static str>,
+    /// The timeouts besides that of the detector.
+    pub other_timeouts: Option<String>,
 }
 
 impl Basis {
     pub(super) fn of(scenario: &Scenario) -> Basis {
+        let has_partition = scenario.own_faults().iter().any(|fault| fault.kind() == "partition");
+        let mut timeouts = Vec::new();
+        for (timeout, length) in scenario.other_timeouts() {
+            timeouts.push(other_timeout_text(scenario, timeout, length).to_lowercase());
+        }
         Basis {
             decided_by: decided_by(scenario),
             inactive: scenario.inactive_text(),
-            sides: sides_text(scenario),
+            sides: sides_text(scenario).or(places_text(scenario).filter(|_| has_partition)),
+            large_messages: large_messages(scenario),
+            other_timeouts: (!timeouts.is_empty()).then(|| timeouts.join("; ")),
             loss_of_large_messages: loss_of_large_messages(scenario),
         }
     }
@@ -37,10 +48,12 @@ impl Basis {
 
     /// The column `note` of the CSV.
     pub(super) fn note(&self) -> String {
-        let mut parts = Vec::from_iter(self.inactive.iter().chain(&self.sides).cloned());
+        let mut parts = Vec::from_iter(self.inactive.clone());
+        parts.extend(self.sides.clone());
         if let Some(share) = self.loss_of_large_messages {
             parts.push(format!("UDP loses {} of the large messages", percent(share)));
         }
+        parts.extend(self.large_messages.map(str::to_owned));
         parts.join("; ")
     }
 }
@@ -71,4 +84,18 @@ fn loss_of_large_messages(scenario: &Scenario) -> Option<f64> {
     }
     let share = scenario.message_delivery().mean_loss();
     (share > 0.0).then_some(share)
+}
+
+fn large_messages(scenario: &Scenario) -> Option<&'static str> {
+    if scenario.needs_its_tcp() {
+        return Some("TCP carries the messages, because they are too large for UDP");
+    }
+    let (_, packets) = scenario.message_size();
+    let has_loss = scenario.network.can_lose_messages()
+        || scenario.faults.iter().any(FaultConfig::adds_packet_loss);
+    (packets > 1
+        && has_loss
+        && !scenario.network.has_tcp()
+        && loss_of_large_messages(scenario).is_none())
+    .then_some("a message needs several packets, so a bad link loses it several times as often")
 }

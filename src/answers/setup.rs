@@ -199,7 +199,11 @@ fn detector_text(scenario: &Scenario, node: &str, agreement: &str) -> String {
 }
 
 /// What happens when a timeout expires, as a sentence without its full stop.
-fn other_timeout_text(scenario: &Scenario, timeout: OtherTimeout, length: Span) -> String {
+pub(super) fn other_timeout_text(
+    scenario: &Scenario,
+    timeout: OtherTimeout,
+    length: Span,
+) -> String {
     let time = format_duration(length);
     match timeout {
         OtherTimeout::Probe if matches!(scenario.topology, TopologyConfig::Swim(_)) => {

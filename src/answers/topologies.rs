@@ -27,7 +27,7 @@ pub(crate) struct TopologiesReport<'a> {
     pub rows: &'a [ComparedTopology<'a>],
     pub own: &'a Scenario,
     /// The sweep over these topologies and some timeouts.
-    pub sweep_command: String,
+    pub sweep_command: Option<String>,
     /// Whether a crash was added to each run, so that there is a detection time to compare.
     pub has_added_crash: bool,
     /// The metrics that the user has asked for.
@@ -64,12 +64,10 @@ impl TopologiesReport<'_> {
         let own = self.own;
         let mut overview = self.scorecard(&topologies);
         overview.extend(conditions_notes(own));
-        overview.extend([
-            Block::Note(
-                "To compare at equal detection times, read the curves of a sweep:".to_owned(),
-            ),
-            Block::Code(self.sweep_command.clone()),
-        ]);
+        if let Some(command) = &self.sweep_command {
+            let hint = "To compare at equal detection times, read the curves of a sweep:";
+            overview.extend([Block::Note(hint.to_owned()), Block::Code(command.clone())]);
+        }
         // Topologies differ most in their load, so that comes first.
         let mut charts = bar_charts(&topologies);
         charts.sort_by_key(|chart| match chart.name.as_str() {
@@ -101,7 +99,7 @@ impl TopologiesReport<'_> {
         let mut settings = format!("Each topology has your interval of {interval}");
         if !self.differ_in(detector_cell) {
             match timeout_cell(self.own) {
-                Some(time) if !self.differ_in(timeout_cell) => {
+                Some(time) if !self.differ_in(timeout_text) => {
                     settings += &format!(" and your timeout of {time}")
                 }
                 _ => settings += " and your detector",
@@ -112,17 +110,9 @@ impl TopologiesReport<'_> {
             sentences.push("A crash was added to each run.".to_owned());
         }
 
-        for row in self.rows {
-            let name = row.variant.name;
-            if row.variant.needs_tcp {
-                sentences
-                    .push(format!("The messages of {name} are too large for UDP, so it uses TCP."));
-            }
-        }
-
-        if summaries.iter().all(|one| one.estimates.total(Metric::FalsePositives) == 0.0) {
-            let needs_faults = "None has a false positive: the scenario needs more faults to tell \
-                topologies apart, such as pauses or packet loss.";
+        if summaries.iter().all(|one| one.estimates.total(Metric::WrongOpinions) == 0.0) {
+            let needs_faults = "None makes a mistake. To tell them apart, add longer pauses or \
+                partitions, or more packet loss.";
             sentences.push(needs_faults.to_owned());
         }
         sentences
@@ -152,13 +142,14 @@ impl TopologiesReport<'_> {
         if self.differ_in(detector_cell) {
             add("detector", |row| Some(detector_cell(&row.variant.scenario).to_owned()));
         }
-        if self.differ_in(detector_cell) || self.differ_in(timeout_cell) {
+        if self.differ_in(detector_cell) || self.differ_in(timeout_text) {
             add("timeout", |row| timeout_cell(&row.variant.scenario));
         }
+        add("election timeout", |row| election_cell(&row.variant.scenario));
 
         let mut notes = Vec::new();
-        for one in topologies.all.iter().filter(|one| !one.notes().is_empty()) {
-            notes.push(format!("Note on {}: {}.", one.labels[0], one.notes()));
+        for one in topologies.all.iter().filter(|one| !one.findings_text().is_empty()) {
+            notes.push(format!("Note on {}: {}.", one.labels[0], one.findings_text()));
         }
         vec![Block::Table(table.transposed()), below_table(topologies, &columns, notes)]
     }
@@ -193,11 +184,22 @@ impl TopologiesReport<'_> {
 }
 
 fn detector_cell(scenario: &Scenario) -> &'static str {
-    let has_its_own = scenario.detector.is_disabled() || scenario.topology.kind() == "leader";
-    if has_its_own { "its own" } else { scenario.detector.kind.kind() }
+    if scenario.detector.is_disabled() { "its own" } else { scenario.detector.kind.kind() }
 }
 
+/// With elections, the detector's timeout is how long the leader waits for its followers.
 fn timeout_cell(scenario: &Scenario) -> Option<String> {
+    if election_cell(scenario).is_some() {
+        return Some(short_duration(scenario.detector_silence()?.min.seconds()));
+    }
+    timeout_text(scenario)
+}
+
+fn election_cell(scenario: &Scenario) -> Option<String> {
+    timeout_text(scenario).filter(|_| scenario.topology.kind() == "leader")
+}
+
+fn timeout_text(scenario: &Scenario) -> Option<String> {
     Some(match scenario.timeout() {
         Timeout::Fixed(timeout) => short_duration(timeout.seconds()),
         Timeout::Between(range) => {

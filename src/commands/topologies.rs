@@ -157,34 +157,47 @@ impl TopologiesCommand {
         Ok(rows)
     }
 
-    /// The sweep whose curves compare the topologies at equal detection times.
-    fn sweep_command(&self) -> String {
-        /// The curves overlap if one topology needs up to about twice as long as another.
-        const FACTORS: [f64; 4] = [0.7, 1.0, 1.5, 2.0];
-        let timeout =
-            self.own_scenario().time_scale().timeout.max(self.own_scenario().time_scale().gap);
+    /// The sweep whose curves compare the topologies at equal detection times. There is none if the
+    /// detector's timeout does not set the speed of each, or if faults hit a leader that others lack.
+    fn sweep_command(&self) -> Option<String> {
+        /// False positives fall in steps, which a line between distant points would hide.
+        const FACTORS: [f64; 8] = [0.6, 0.8, 1.0, 1.2, 1.4, 1.6, 1.8, 2.0];
+
+        let mut kinds = Vec::new();
+        for Variant { name, scenario, .. } in &self.variants {
+            if scenario.topology_properties().elects_leader
+                || scenario.topology.own_timeout().is_some()
+            {
+                return None;
+            }
+            kinds.push(*name);
+        }
+
+        let scale = self.own_scenario().time_scale();
+        let timeout = scale.timeout.max(2.0 * scale.gap);
         let timeouts =
             FACTORS.map(|factor| format!("{}s", round_with(factor * timeout, 2, f64::round)));
-        let kinds = Vec::from_iter(self.variants.iter().map(|variant| variant.name));
 
+        // The sweep replaces the topology and the detector that options have chosen.
         let mut input = self.input.clone();
-        input
-            .set
-            .retain(|change| ![TOPOLOGY_KIND, "detector.timeout"].contains(&change.key.as_str()));
+        let has_plain_timeout = self.own_scenario().detector.kind.kind() == "timeout";
+        input.set.retain(|Assignment { key, value }| match key.as_str() {
+            TOPOLOGY_KIND | "detector.timeout" => false,
+            "topology" => value.starts_with('{'),
+            key => has_plain_timeout || !key.starts_with("detector"),
+        });
+        if !has_plain_timeout {
+            input.overwrite(Assignment::new(DETECTOR_KIND, "timeout"));
+        }
         if self.variants.iter().any(|variant| variant.needs_tcp) {
             input.overwrite(Assignment::new("network.transport", "tcp"));
         }
-        let detector = if self.own_scenario().detector.kind.kind() == "timeout" {
-            ""
-        } else {
-            " --set detector=timeout"
-        };
-        format!(
-            "{}{detector} --report curves.svg \\\n  --sweep topology={} \\\n  --sweep detector.timeout={}",
-            command_about("sweep", &input),
-            kinds.join(","),
-            timeouts.join(",")
-        )
+        let lines = [
+            command_about("sweep", &input) + " --report curves.svg",
+            format!("--sweep topology={}", kinds.join(",")),
+            format!("--sweep detector.timeout={}", timeouts.join(",")),
+        ];
+        Some(lines.join(" \\\n  "))
     }
 
     /// The `hbsim run` that repeats a row.

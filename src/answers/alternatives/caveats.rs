@@ -5,17 +5,24 @@ use hbsim_base::units::{percent, short_duration, short_number};
 use hbsim_sim::results::Metric;
 
 use super::{Alternative, Alternatives};
-use crate::answers::setup::{capitalised, list_text, range_text};
+use crate::answers::setup::{list_text, range_text};
 
 /// More sentences about one topic would not be read. The CSV has a note for each row.
-const MAX_SENTENCES: usize = 3;
+const MAX_SENTENCES: usize = 4;
 
 /// What a chart of detection times or false positives must say.
 pub(super) fn of_verdicts(rows: &Alternatives) -> Vec<String> {
     let mut sentences = of_faults(rows);
+    if matches!(&rows.keys[..], [only] if only.name == "topology")
+        && rows.shared(|one| one.timeout).is_none()
+    {
+        sentences.extend(about_each(rows, |one| {
+            Some(format!("the timeout is {}", short_duration(one.timeout?.seconds())))
+        }));
+    }
     sentences.extend(deciders(rows));
     sentences.extend(out_of_sight(rows));
-    sentences.extend(of_network(rows));
+    sentences.extend(of_designs(rows));
     let at_start =
         |one: &Alternative| one.value(Metric::FalsePositivesAtStart).filter(|count| *count > 0.0);
     sentences.extend(about_range(rows, at_start, short_number, |count| {
@@ -31,9 +38,14 @@ pub(super) fn of_faults(rows: &Alternatives) -> Vec<String> {
     })
 }
 
-/// Where the monitors stand in a partition, and how many large messages are lost.
-pub(super) fn of_network(rows: &Alternatives) -> Vec<String> {
+/// Where the monitors stand, what becomes of large messages, and which further timeouts some
+/// topologies have.
+pub(super) fn of_designs(rows: &Alternatives) -> Vec<String> {
     let mut sentences = about_each(rows, |one| one.basis.sides.clone());
+    if rows.shared(|one| one.topology).is_none() {
+        sentences.extend(about_each(rows, |one| one.basis.other_timeouts.clone()));
+    }
+    sentences.extend(about_each(rows, |one| one.basis.large_messages.map(str::to_owned)));
     sentences.extend(about_range(
         rows,
         |one| one.basis.loss_of_large_messages,
@@ -96,7 +108,7 @@ fn about_range(
 fn about(rows: &Alternatives, holds: impl Fn(&Alternative) -> bool, clause: &str) -> String {
     let (meant, others): (Vec<_>, Vec<_>) = rows.simulated().partition(|one| holds(one));
     if others.is_empty() {
-        return format!("{}.", capitalised(clause));
+        return format!("In each {}, {clause}.", rows.noun);
     }
     for key in &rows.keys {
         let mut labels = key.values.clone();

@@ -24,7 +24,7 @@ pub(crate) fn below_table(
         let shown = counted(MAX_ROWS as f64, rows.noun);
         notes.push(format!("These are the first {shown}. --out FILE.csv writes all."));
     }
-    notes.extend(caveats::of_network(rows));
+    notes.extend(caveats::of_designs(rows));
     notes.extend(column_notes(rows, columns));
     notes.extend(mark_notes(rows));
     notes.extend(burst_sentence(rows));

@@ -88,13 +88,18 @@ fn what_a_row_cannot_have_is_left_out_and_the_row_says_so() {
         ("kind='pause',nodes='monitors'", "left out: pause of monitors"),
         ("kind='crash',nodes=['n1','m0']", "left out: m0 in crash"),
         ("kind='partition',groups=['n1','m0']", "left out: partition of m0"),
-        ("kind='partition',groups=['n1',['n2','m0']]", "left out: m0 in partition"),
+        ("kind='partition',groups=['n1','n2','m0']", "left out: m0 in partition"),
     ] {
         let faults = format!("--set faults=[{{{fault},at='30s',for='9s'}}]");
         let line = format!("{SMALL} {faults} --sweep topology=centralized,gossip");
         assert_eq!(rows(&line, &["note"]), ["", in_gossip]);
         assert!(hbsim_ok(&words(&line)).stdout.contains(in_gossip), "{fault}");
     }
+    // This partition keeps both of its groups, so it lacks nothing.
+    let faults = "--set faults=[{kind='partition',groups=['n1',['n2','m0']],at='30s'}]";
+    let line = format!("{SMALL} {faults} --sweep topology=centralized,gossip");
+    assert!(!hbsim_ok(&words(&line)).stdout.contains("left out"));
+
     let line = format!("{SMALL} --set rto=1s --sweep transport=udp,tcp");
     assert_eq!(rows(&line, &["note"]), ["left out: network.rto", ""]);
 }

@@ -72,19 +72,38 @@ fn compare(generated: &Generated) -> bool {
         );
     }
 
-    let answer = hbsim_with_input(&text, &["compare", "-", "--topologies", "pull"]).stdout;
-    let suggested = answer.split("hbsim sweep").nth(1).and_then(|rest| rest.split("\n\n").next());
-    let words = shell_words(
-        &suggested
-            .expect("it names a sweep")
-            .replace("\\\n", "")
-            .replace("--report curves.svg", "--dry-run"),
-    );
-    let mut sweep = vec!["sweep"];
-    sweep.extend(words.iter().map(String::as_str).filter(|word| !word.is_empty()));
-    let planned = hbsim_with_input(&text, &sweep);
-    assert_eq!(planned.code, Some(0), "{sweep:?}: {}", planned.stderr);
+    if !generated.scenario.topology_properties().elects_leader {
+        assert_suggested_sweep_is_valid(&text, &[]);
+    }
     true
+}
+
+#[test]
+fn the_suggested_sweep_replaces_the_options_that_it_sweeps() {
+    let text = "duration = '1m'\ncluster.nodes = 4\ntopology.kind = 'centralized'
+        detector = { kind = 'timeout', timeout = '5s' }";
+    for changes in [
+        &["topology=gossip"][..],
+        &["topology={kind=\"gossip\",fanout=2}"],
+        &["timeout=3s"],
+        &["detector={kind=\"timeout\",timeout=\"3s\"}"],
+        &["detector=phi", "threshold=5"],
+        &["detector={kind=\"misses\",misses=3}"],
+    ] {
+        assert_suggested_sweep_is_valid(text, changes);
+    }
+}
+
+fn assert_suggested_sweep_is_valid(text: &str, changes: &[&str]) {
+    let mut compare = vec!["compare", "-", "--topologies", "pull"];
+    compare.extend(changes.iter().flat_map(|change| ["--set", change]));
+    let answer = hbsim_with_input(text, &compare).stdout.replace("\\\n", "");
+    let line = answer.lines().find_map(|line| line.trim().strip_prefix("hbsim "));
+    let words = shell_words(&line.expect("it names a sweep").replace("--report curves.svg", ""));
+
+    let sweep = Vec::from_iter(words.iter().map(String::as_str).filter(|word| !word.is_empty()));
+    let output = hbsim_with_input(text, &sweep);
+    assert_eq!(output.code, Some(0), "{sweep:?}: {}", output.stderr);
 }
 
 /// Splits a command at the spaces outside of single quotes.

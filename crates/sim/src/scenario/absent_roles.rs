@@ -1,4 +1,4 @@
-//! Adapts the faults of a scenario after its topology was changed.
+//! Adapts the faults and links of a scenario after its topology was changed.
 //!
 //! A crash of the monitor hits the global monitor of a hierarchy, but means nothing in gossip. So
 //! faults lose the nodes that the topology lacks. A fault that has none left becomes
@@ -11,10 +11,12 @@ use hbsim_base::config::{Document, InputFiles, Value, ValueKind, parse_path};
 use hbsim_engine::faults::selector_in;
 use hbsim_engine::protocol::Cluster;
 
-use super::Scenario;
+use super::{Scenario, TOPOLOGY_KIND};
 
-/// The keys of a fault that hold *selectors*: texts that name nodes, such as `"n1"` or `"leader"`.
-const SELECTOR_KEYS: [&str; 5] = ["nodes", "isolate", "groups", "links.from", "links.to"];
+/// The keys of a fault or a link that hold *selectors*: texts that name nodes, such as `"n1"`.
+const SELECTOR_KEYS: [&str; 7] =
+    ["nodes", "isolate", "groups", "links.from", "links.to", "from", "to"];
+const LINKS: &str = "network.links";
 
 /// What faults can name.
 struct AvailableTargets {
@@ -28,10 +30,14 @@ struct AvailableTargets {
 pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles) -> Vec<String> {
     // The faults may name absent nodes, so read the scenario without them to see which it has.
     let mut without_faults = document.clone();
-    let Some(ValueKind::List(faults)) = without_faults.remove("faults").map(|one| one.value.kind)
-    else {
+    let [faults, links] =
+        ["faults", LINKS].map(|path| match without_faults.remove(path).map(|one| one.value.kind) {
+            Some(ValueKind::List(items)) => items,
+            _ => Vec::new(),
+        });
+    if faults.is_empty() && links.is_empty() {
         return Vec::new();
-    };
+    }
     // An error is reported when the whole scenario is read.
     let Ok(scenario) = Scenario::read(&without_faults, files.clone()) else { return Vec::new() };
     let targets = AvailableTargets {
@@ -54,6 +60,20 @@ pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles
             replace(document, &path, nothing.expect("it is TOML"));
             dropped_faults.push(path);
         }
+    }
+
+    let mut kept_links = Vec::new();
+    for number in 0..links.len() {
+        let path = format!("{LINKS}.{number}");
+        let mut absent = Vec::new();
+        if targets.fit_fault(document, &path, &mut absent) {
+            kept_links.extend(document.at(&path).cloned());
+        }
+        document.left_out.extend(absent.iter().map(|name| format!("link of {name}")));
+    }
+    if kept_links.len() < links.len() {
+        let origin = links[0].origin.clone();
+        replace(document, LINKS, Value { kind: ValueKind::List(kept_links), origin });
     }
     dropped_faults
 }
@@ -79,16 +99,25 @@ impl AvailableTargets {
             let Some(written) = document.at(&path) else { continue };
             let Some(fitted) = self.fit_selectors(written, absent) else { return false };
 
-            // A partition that has lost all groups but one separates nobody.
-            let is_single = matches!(&fitted.kind, ValueKind::List(items) if items.len() == 1);
-            if key == "groups" && is_single && !absent.is_empty() {
-                return false;
+            if key == "groups"
+                && !absent.is_empty()
+                && let (ValueKind::List(before), ValueKind::List(after)) =
+                    (&written.kind, &fitted.kind)
+            {
+                // A single group separates nobody. With all its groups, a partition acts in full.
+                if after.len() == 1 {
+                    return false;
+                }
+                if after.len() == before.len() {
+                    absent.clear();
+                }
             }
             if fitted.kind.to_string() != written.kind.to_string() {
                 // Absent nodes are listed as left out. If there are none, a selector was only
                 // replaced by its counterpart in this topology, which needs a note of its own.
                 if absent.is_empty() {
-                    document.notes.push(format!("with this topology, {path} is {}", fitted.kind));
+                    let kind = document.text_at(TOPOLOGY_KIND).unwrap_or_default();
+                    document.notes.push(format!("with {kind}, {path} is {}", fitted.kind));
                 }
                 replace(document, &path, fitted);
             }

@@ -193,11 +193,11 @@ fn check_connection_per_request(scenario: &Scenario, table: &TableReader<'_>) {
     if !scenario.next_request_ends_wait() {
         return;
     }
-    let usual = scenario.usual_round_trip();
-    let mut round_trip = usual;
+    // Faults may overlap, and then their delays add up.
+    let mut round_trip = scenario.usual_round_trip();
     for fault in scenario.own_faults() {
         if let FaultConfig::Degrade(degrade) = fault {
-            let slower = usual.scaled(degrade.latency_factor) + degrade.added_latency.times(2);
+            let slower = round_trip.scaled(degrade.latency_factor) + degrade.added_latency.times(2);
             round_trip = round_trip.max(slower);
         }
     }
