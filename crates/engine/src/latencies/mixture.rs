@@ -5,6 +5,7 @@
 //! long tail.
 
 use std::fmt;
+use std::sync::{Arc, OnceLock};
 
 use hbsim_base::config::{FileLoader, required};
 use hbsim_base::units::Span;
@@ -17,6 +18,8 @@ hbsim_base::table! {
     pub struct Mixture(loader: FileLoader) {
         /// The distributions, each with a `weight`.
         parts: Vec<Part> = required::<Vec<Part>>(EXAMPLE).at_least(1) => with_shares(parts),
+        #[serde(skip)]
+        frequent_quantiles: Arc<[OnceLock<f64>; FREQUENT_LEVELS.len()]> => Arc::default(),
     }
 }
 
@@ -36,6 +39,10 @@ hbsim_base::table! {
     }
 }
 
+/// Each run asks for these quantiles. They are kept, because finding one can take longer than a
+/// short run.
+const FREQUENT_LEVELS: [f64; 2] = [0.5, 0.99];
+
 const EXAMPLE: &str = "[{ weight = 9, kind = \"constant\", value = \"1ms\" }, { weight = 1, kind = \
     \"exponential\", mean = \"1s\" }]";
 
@@ -52,30 +59,7 @@ fn with_shares(mut parts: Vec<Part>) -> Vec<Part> {
 }
 
 impl Mixture {
-    /// The mean of a figure over all parts, weighted by their shares.
-    fn average(&self, figure: impl Fn(&LatencyDistribution) -> f64) -> f64 {
-        self.parts.iter().map(|part| part.share * figure(&part.distribution)).sum()
-    }
-}
-
-impl DurationDistribution for Mixture {
-    fn draw(&self, stream: &mut Random) -> Span {
-        let random = stream.fraction();
-        // The last part also covers rounding errors above its cumulative share.
-        let part =
-            self.parts.iter().find(|part| random < part.cumulative_share).or(self.parts.last());
-        part.map_or(Span::ZERO, |part| part.distribution.sample(stream))
-    }
-
-    fn cdf(&self, seconds: f64) -> f64 {
-        self.average(|distribution| distribution.cdf(seconds)).min(1.0)
-    }
-
-    fn tail(&self, seconds: f64) -> f64 {
-        self.average(|distribution| distribution.tail(seconds)).min(1.0)
-    }
-
-    fn quantile(&self, level: f64) -> f64 {
+    fn find_quantile(&self, level: f64) -> f64 {
         // The quantile lies between the lowest and the highest quantile of the parts.
         let mut low = f64::INFINITY;
         let mut high = 0.0_f64;
@@ -104,6 +88,38 @@ impl DurationDistribution for Mixture {
             }
         }
         f64::from_bits(high_bits)
+    }
+
+    /// The mean of a figure over all parts, weighted by their shares.
+    fn average(&self, figure: impl Fn(&LatencyDistribution) -> f64) -> f64 {
+        self.parts.iter().map(|part| part.share * figure(&part.distribution)).sum()
+    }
+}
+
+impl DurationDistribution for Mixture {
+    fn draw(&self, stream: &mut Random) -> Span {
+        let random = stream.fraction();
+        // The last part also covers rounding errors above its cumulative share.
+        let part =
+            self.parts.iter().find(|part| random < part.cumulative_share).or(self.parts.last());
+        part.map_or(Span::ZERO, |part| part.distribution.sample(stream))
+    }
+
+    fn cdf(&self, seconds: f64) -> f64 {
+        self.average(|distribution| distribution.cdf(seconds)).min(1.0)
+    }
+
+    fn tail(&self, seconds: f64) -> f64 {
+        self.average(|distribution| distribution.tail(seconds)).min(1.0)
+    }
+
+    fn quantile(&self, level: f64) -> f64 {
+        match FREQUENT_LEVELS.iter().position(|frequent| *frequent == level) {
+            Some(number) => {
+                *self.frequent_quantiles[number].get_or_init(|| self.find_quantile(level))
+            }
+            None => self.find_quantile(level),
+        }
     }
 
     fn capped_mean(&self, limit: f64) -> f64 {
