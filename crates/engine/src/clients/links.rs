@@ -17,7 +17,7 @@ use super::timeline::FOREVER;
 use crate::history::{History, Status};
 use crate::latencies::LatencyDistribution;
 use crate::network::LinkQuality;
-use crate::network::tcp::{SHORTEST_RTO, retransmission_timeout};
+use crate::network::tcp::{default_rto, retransmission_timeout};
 use crate::protocol::{Latency, NodeId};
 
 /// Linux gives up after this many retransmissions (`tcp_retries2`).
@@ -148,7 +148,7 @@ impl Links {
     fn transmissions(&self, quality: LinkQuality) -> Vec<(Span, f64)> {
         let loss = quality.loss(self.loss);
         let usual_latency = quality.latency(Span::from_seconds(self.latency.quantile(0.5)));
-        let rto = usual_latency.times(2) + SHORTEST_RTO;
+        let rto = default_rto(usual_latency.times(2));
 
         let mut transmissions = Vec::new();
         let mut delay = Span::ZERO;

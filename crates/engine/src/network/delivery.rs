@@ -14,7 +14,7 @@ use hbsim_base::units::{Span, Time};
 use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
 use super::packets::{exceeds_datagram, loses_any, most_packets_per_byte, packet_count};
-use super::tcp::SHORTEST_RTO;
+use super::tcp::default_rto;
 use super::{
     Delivery, FIRST_CHANNEL, Link, LinkModel, MessageKey, Network, StableLink, Transport,
     derived_id,
@@ -296,7 +296,7 @@ impl<'a> NetworkState<'a> {
         };
         let round_trip = self.quality([from, to], channel).latency(there)
             + self.quality([to, from], channel).latency(back);
-        Some(rto.unwrap_or(round_trip + SHORTEST_RTO))
+        Some(rto.unwrap_or(default_rto(round_trip)))
     }
 
     /// Whether a link leads from one region to another. A plain network has none.

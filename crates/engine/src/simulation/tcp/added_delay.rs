@@ -16,7 +16,7 @@ use hbsim_base::units::{Span, Time};
 
 use super::Tcp;
 use crate::network::Transport;
-use crate::network::tcp::{Direction, SHORTEST_RTO};
+use crate::network::tcp::{Direction, default_rto};
 use crate::protocol::{Detector, FullTopology};
 use crate::simulation::state::SimulationState;
 
@@ -58,8 +58,8 @@ pub(super) fn plan_departure(
     }
 
     // The default timeout leaves room for the round trip without the fault.
-    let timeout = learned.expected + rto.unwrap_or(usual_latency.times(2) + SHORTEST_RTO);
-    if added_round_trip > learned.expected + rto.unwrap_or(SHORTEST_RTO) {
+    let timeout = learned.expected + rto.unwrap_or(default_rto(usual_latency.times(2)));
+    if added_round_trip > learned.expected + rto.unwrap_or(default_rto(Span::ZERO)) {
         // The acknowledgement is taken to have the same latency as the packet, but for the fault.
         let latency_without_fault = latency - added_there;
         let acknowledged_at = now + latency + latency_without_fault + added_back;

@@ -29,7 +29,7 @@ hbsim_base::table! {
         transport: TransportKind = optional::<TransportKind>().or("`\"udp\"`")
             => transport.unwrap_or(context.inherited.transport),
         /// The first retransmission timeout. Only with `"tcp"`.
-        rto: Option<Span> = optional::<Span>().above(0).or("the round trip + 208 ms")
+        rto: Option<Span> = optional::<Span>().above(0).or("the round trip + 204 ms, at least 208 ms")
             => rto.or(context.inherited.rto).filter(|_| transport == TransportKind::Tcp),
     }
     check DeliveryConfig::check;

@@ -97,8 +97,8 @@ fn the_use_of_connections_decides_when_an_outage_ends() {
         // Retransmissions after 13.3 s and 26.6 s. After the first long timeout, the next ones fall
         // on a slot of the timer wheel.
         ("rto = '208ms'", LONG, 37.634, slot),
-        // By default, the round trip makes that 228 ms, and 64 times that outlasts the outage.
-        ("", LONG, 25.602, 2.0 * slot),
+        // By default, the round trip makes that 224 ms, and 64 times that outlasts the outage.
+        ("", LONG, 25.346, 2.0 * slot),
         // Only acknowledgements are blocked. Each of the eight timeouts begins one latency later.
         ("rto = '208ms'", "for = '15s'\ndirection = 'in'", 37.724, 3.0 * slot),
         // The heartbeat of 12 s waits for the lost one. Its acknowledgement causes the

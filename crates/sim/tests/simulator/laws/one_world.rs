@@ -28,7 +28,7 @@ fn tcp_waits_for_a_round_trip_before_it_sends_again() {
         let tcp =
             ["network={transport='tcp',loss=0.05,latency='0s'}", "detector.timeout=1.9s", latency];
         let stated =
-            five_nodes(fault, &[&tcp[..], &["network.rto=508ms"]].concat()).total(FalsePositives);
+            five_nodes(fault, &[&tcp[..], &["network.rto=504ms"]].concat()).total(FalsePositives);
         assert!(stated > 10.0, "{latency}");
         assert_within(&five_nodes(fault, &tcp), FalsePositives, stated..=stated);
     }
