@@ -3,7 +3,9 @@
 use hbsim_base::config::{Assignment, Document, InputFiles, closest_match};
 use hbsim_base::error::{Error, printable};
 use hbsim_sim::model::TopologyConfig;
-use hbsim_sim::scenario::{KindChange, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds};
+use hbsim_sim::scenario::{
+    DETECTOR_KIND, KindChange, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds,
+};
 
 /// The scenario with one of the topologies.
 pub(crate) struct Variant {
@@ -43,6 +45,13 @@ impl Variant {
     ) -> Result<Variant, Error> {
         let kind = known_kind(kind, base)?;
         let mut changes = vec![Assignment::new(TOPOLOGY_KIND, kind)];
+        // SWIM only takes a timeout. Unlike the file's detector, that of an option does not give way.
+        if kind == "swim"
+            && base.is_given(DETECTOR_KIND)
+            && base.text_at(DETECTOR_KIND) != Some("timeout")
+        {
+            changes.push(Assignment::new(DETECTOR_KIND, "timeout"));
+        }
         let mut document = base.clone();
 
         // A fault cannot select the leader in a topology that has none.
