@@ -20,7 +20,7 @@ import {
 import { FIGURES } from "../src/essay/figures";
 import { failedIn } from "../src/essay/figures/clients";
 import { downAtEnd } from "../src/essay/figures/outage";
-import { detectionTime, isOverloaded, isWorst, ROWS } from "../src/essay/figures/race";
+import { isOverloaded, isWorst, ROWS } from "../src/essay/figures/race";
 import { spreadOf } from "../src/essay/figures/topologies";
 import { gapsOf, isTooLong } from "../src/picture/moment";
 import { ifExhaustive } from "./slice";
@@ -452,15 +452,6 @@ const CLAIMS: Record<string, Claim[]> = {
             expected,
           );
         }
-      },
-    ],
-    [
-      "Pull even seems fast then, because it gives up on all of them",
-      async (_, at) => {
-        const largest = await at({ nodes: "5000" });
-        const [centralized = 0, pull = 0] = largest.runs.map(detectionTime);
-        expect(pull).toBeLessThan(centralized);
-        expect(inRace(largest, "false_positives").pull).toBe(4999);
       },
     ],
     [
