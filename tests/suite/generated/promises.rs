@@ -94,7 +94,7 @@ fn plain_runs_keep_the_promises_with_messages_of_other_sizes() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
-    judge_slice(&for_each_seed(slice(2, 20..355), with_goal, try_promises));
+    judge_slice(&for_each_seed(slice(4, 20..355), with_goal, try_promises));
 }
 
 /// The options for `tune` are in the key `try`, so that the file of a failure has them, too.
