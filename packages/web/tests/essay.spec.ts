@@ -162,10 +162,7 @@ for (const values of [
       expect([Number(facts[0] === "never"), wrong], command).toEqual([run.undetected, run.false_positives]);
 
       const [usual] = JSON.parse(shell(`${command.replace(/--set 'faults.*?'/, "")} --format json`));
-      // The load is what arrives. Half of the messages of pull and gossip go the other way.
-      const { messages_per_s: all, busiest_node_messages_per_s: ofBusiest } = usual;
-      const arriving = [all, all / 2, ofBusiest / 2, ofBusiest][index];
-      expect(busiest, command).toBe(Number(arriving.toPrecision(2)));
+      expect(busiest, command).toBe(Number(usual.busiest_node_messages_per_s.toPrecision(2)));
     }
   });
 }
