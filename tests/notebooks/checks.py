@@ -60,15 +60,15 @@ def loss_jitter_bursts(lesson: SimpleNamespace) -> None:
     expect(at[3.02], about=78, within=4)
     expect((0.9 * 0.1**2 + 0.9 * 0.1**3) / 2 * 86_400, about=428, within=0.5)
 
-    burst = lesson.both[lesson.both.length == 3.3].iloc[0]
-    expect(100 * 0.01 / (0.01 + 0.3), about=3.2, within=0.05)
-    expect(burst.false_positives_per_node_day, about=413, within=8)
+    burst = lesson.both[lesson.both.length == 3].iloc[0]
+    expect(100 * 3 / (3 + 90), about=3.2, within=0.05)
+    expect(burst.false_positives_per_node_day, about=404, within=8)
     expect(lesson.independent.false_positives_per_node_day.item(), about=2.6, within=0.6)
     expect(burst.wrong_opinion_s_mean / lesson.independent.wrong_opinion_s_mean.item(), between=(4, 7))
     expect(
         burst.false_positives_per_node_day / lesson.independent.false_positives_per_node_day.item(), between=(120, 200)
     )
-    expect(lesson.both[lesson.both.length == 13].false_positives_per_node_day.iloc[0], between=(150, 250))
+    expect(lesson.both[lesson.both.length == 12].false_positives_per_node_day.iloc[0], between=(150, 250))
 
 
 def phi_or_timeout(lesson: SimpleNamespace) -> None:
