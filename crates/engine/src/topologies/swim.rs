@@ -109,13 +109,9 @@ impl Topology for Swim {
         if now > Time::ZERO {
             let alive = Update::about_self(me, MemberStatus::Alive, state.incarnation);
             self.broadcast(&mut state, context, alive);
-            if self.has_leaves {
-                // The partner must not be a member that is away. The engine tells of those with
-                // `on_planned_absence`, after `start` and before any timer expires.
-                context.wake_at(now, Timer::Join);
-            } else {
-                push_pull::start(self, &mut state, context);
-            }
+            // The partner must not be a member that is away. The engine tells of those with
+            // `on_planned_absence`, after `start` and before any timer expires.
+            context.wake_at(now, Timer::Join);
         }
         state
     }
@@ -839,8 +835,6 @@ hbsim_base::table! {
         /// The number of members.
         #[serde(skip)]
         members: u32 => context.members.unwrap_or(1),
-        #[serde(skip)]
-        has_leaves: bool => context.has_leaves,
         #[serde(skip)]
         shuffle: Shuffle => Shuffle::of(members.max(2) - 1),
     }

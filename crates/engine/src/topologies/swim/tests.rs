@@ -12,7 +12,6 @@ const N3: NodeId = NodeId(3);
 /// The defaults of memberlist, but with aligned phases and without push-pull.
 fn config(members: u32) -> Swim {
     Swim {
-        has_leaves: false,
         heartbeat_schedule: HeartbeatSchedule::aligned(Span::SECOND),
         probe_timeout: Span::from_millis(500),
         indirect_probes: 3,
@@ -631,7 +630,8 @@ fn a_member_tries_to_reconnect_for_ten_seconds_and_then_waits_for_an_interval() 
 fn a_restarted_member_announces_a_higher_incarnation() {
     let config = Swim { push_pull_interval: Span::from_secs(30), ..config(2) };
     let mut recorder: Recorder<Update> = Recorder::new(Cluster::of_peers(2), N0);
-    config.start(recorder.at(90_000));
+    let mut state = config.start(recorder.at(90_000));
+    config.on_timer(&mut state, &mut recorder, Timer::Join);
     let output = recorder.take_output();
     assert!(
         output.contains("to n1: PushPullRequest with [n0 Alive 90000000000 from n0]"),

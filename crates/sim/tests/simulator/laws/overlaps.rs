@@ -107,3 +107,17 @@ fn a_crash_in_the_initial_delay_is_no_restart_loop() {
     assert_within(&results, Restarts, 20.0..=20.0);
     assert_within(&results, RepeatedRestarts, 0.0..=0.0);
 }
+
+#[test]
+fn a_member_of_swim_only_joins_after_its_start_whether_or_not_another_leaves_later() {
+    let crash = "{ kind = 'crash', nodes = 'n1', at = '30s', for = '1m' }";
+    let leave = "{ kind = 'leave', nodes = 'n0', at = '9m' }";
+    let settings = [
+        "topology={kind='swim',interval='1s',push_pull_interval='30s'}",
+        "cluster.heartbeats_by=application",
+        "cluster.startup=20s",
+    ];
+    for faults in [crash.to_owned(), format!("{crash}, {leave}")] {
+        assert_within(&five_nodes(&faults, &settings), Flaps, 0.0..=0.0);
+    }
+}
