@@ -171,7 +171,26 @@ fn heals_by_design(scenario: &Scenario) -> bool {
     };
     let can_stay_tied = topology_key(scenario, "election_timeout")
         .is_some_and(|range| range.get(0).is_some() && range.get(0) == range.get(1));
-    scenario.restart_policy().is_none() && !can_collapse && !gives_up_on_dead && !can_stay_tied
+    // The first connections are open from the start, so only a fault brings this to light.
+    let cannot_reconnect =
+        scenario.network.connections().connect_timeout <= scenario.usual_round_trip();
+
+    scenario.restart_policy().is_none()
+        && !can_collapse
+        && !gives_up_on_dead
+        && !can_stay_tied
+        && !cannot_reconnect
+        && !can_stop_learning(scenario)
+}
+
+/// Many heartbeats that arrive at once can teach phi a timeout below the interval. If it skips the
+/// intervals that exceed its timeout, it then skips them all.
+fn can_stop_learning(scenario: &Scenario) -> bool {
+    let detector = toml::Value::try_from(&scenario.detector).expect("it is a table");
+    let text = |key| detector.get(key).and_then(toml::Value::as_str);
+    let acceptable_pause = text("acceptable_pause").and_then(|pause| pause.parse().ok());
+    text("outages") == Some("skip")
+        && acceptable_pause.unwrap_or(Span::ZERO) < scenario.heartbeat_timing().interval
 }
 
 /// Whether each member has enough observers without the `dead` nodes. In doubt, it has not.
