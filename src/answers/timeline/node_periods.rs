@@ -88,7 +88,7 @@ impl<'a> NodePeriods<'a> {
                 Event::FaultStarted(ActiveFault { effect: FaultEffect::Stopped, .. }) => (),
                 Event::FaultStarted(fault) => {
                     let by_action = fault.by_action;
-                    for node in affected_nodes(fault, nodes) {
+                    for node in affected_nodes(fault, nodes, scenario) {
                         let (condition, note) = describe(fault);
                         faults.push(NodeState { node, from, until, condition, note, by_action });
                     }
@@ -295,9 +295,13 @@ pub(crate) fn degradation_text(degradation: &Degradation) -> String {
 }
 
 /// Those of `nodes` that are affected by a fault.
-fn affected_nodes(fault: &ActiveFault, nodes: &BTreeSet<NodeId>) -> Vec<NodeId> {
+fn affected_nodes(
+    fault: &ActiveFault,
+    nodes: &BTreeSet<NodeId>,
+    scenario: &Scenario,
+) -> Vec<NodeId> {
     if let FaultEffect::Partition(partition) = &fault.effect {
-        let mut cut_off = partition.cut_off(fault.node);
+        let mut cut_off = partition.cut_off(fault.node, scenario.cluster());
         cut_off.retain(|node| nodes.contains(node));
         return cut_off;
     }

@@ -15,7 +15,7 @@ use hbsim_base::units::{Span, Time};
 use serde::Serialize;
 
 use super::Latency;
-use super::cluster::NodeId;
+use super::cluster::{Cluster, NodeId, NodeRole};
 
 /// A fault starts or ends.
 #[derive(Clone, Debug)]
@@ -368,8 +368,8 @@ impl NetworkPartition {
     }
 
     /// The nodes that it separates from the rest: the isolated target, the only side however large
-    /// that is, or all sides but the largest.
-    pub fn cut_off(&self, target_node: Option<NodeId>) -> Vec<NodeId> {
+    /// that is, or all sides but the one with the most members.
+    pub fn cut_off(&self, target_node: Option<NodeId>, cluster: Cluster) -> Vec<NodeId> {
         match self.sides.as_slice() {
             [] => Vec::from_iter(target_node),
             [side] => nodes_in(side).collect(),
@@ -378,7 +378,8 @@ impl NetworkPartition {
                 // largest. Monitors are numbered after the members, so this prefers their side.
                 let largest = (0..self.sides.len()).max_by_key(|&number| {
                     let side = &self.sides[number];
-                    (count_nodes(side), side.iter().map(|range| range.end).max())
+                    let members = cluster.count_in(side, NodeRole::Member);
+                    (members, side.iter().map(|range| range.end).max())
                 });
 
                 let mut nodes = Vec::new();

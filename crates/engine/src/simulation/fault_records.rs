@@ -81,7 +81,7 @@ pub(super) fn add_to_history(
             // In a partial partition, some nodes still reach all others. Clients are taken to do
             // so, too, so no node is cut off from them.
             if !partition.is_partial(cluster.nodes()) {
-                for affected in partition.cut_off(node) {
+                for affected in partition.cut_off(node, cluster) {
                     history.set(affected, Status::CutOff, begins, now);
                 }
             }

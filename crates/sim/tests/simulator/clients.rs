@@ -595,9 +595,15 @@ fn clients_stay_with_what_works() {
             &[LATE_PROMOTION, "faults=[{kind='crash',nodes='n0',at='1m'}]"],
             &[("conflicting_writes", 0.0), ("failover_s_mean", 16.5)],
         ),
+        // The clients are on the side of the only member. They wait from its fence to the promotion.
         (
             "fencing",
             &["faults.0={kind='partition',groups=['m0','n0'],at='1m',for='1m'}"],
+            &[("failed_requests", 100.0)],
+        ),
+        (
+            "fencing",
+            &["faults.0={kind='partition',isolate='n0',at='1m',for='1m'}"],
             &[("failed_requests", 3050.0)],
         ),
         // Several requests for the lease are on their way at once.

@@ -134,6 +134,9 @@ fn faults_of_links(scenario: &Scenario, left_out: &[usize]) -> Vec<String> {
                 if cluster.all_members().all(is_cut) {
                     assert!((0..cluster.nodes()).map(NodeId).all(is_cut), "{partition:?}");
                 }
+                let without_clients = partition.cut_off(node, cluster).into_iter();
+                text +=
+                    &without_clients.filter(|node| cluster.is_member(*node)).count().to_string();
                 for from in cluster.all_members() {
                     text.extend(
                         cluster.all_members().map(|to| if blocks(from, to) { 'x' } else { '.' }),

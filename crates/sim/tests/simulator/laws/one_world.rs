@@ -94,3 +94,15 @@ fn a_region_is_out_of_sight_while_too_few_global_monitors_hear_of_it() {
         assert_within(&results, OutOfSight, seconds);
     }
 }
+
+/// The partition is too short for a verdict. So two of five requests fail for three seconds.
+#[test]
+fn monitors_do_not_draw_the_clients_to_the_smaller_side_of_a_partition() {
+    let split =
+        "{ kind = 'partition', groups = [['n0..n1', 'm0'], 'n2..n4'], at = '1m', for = '3s' }";
+    for monitors in ["topology.monitors=1", "topology.monitors=3"] {
+        let clients = "clients={rate='100/s',timeout='10ms'}";
+        let results = five_nodes(split, &[monitors, clients, "replications=1"]);
+        assert_within(&results, FailedRequests, 115.0..=125.0);
+    }
+}
