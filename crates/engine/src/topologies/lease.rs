@@ -64,7 +64,7 @@ use crate::protocol::{
 use store::Store;
 
 /// The lease as the store has it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Record {
     holder: Option<NodeId>,
     /// When it was last changed or renewed.
@@ -156,7 +156,7 @@ impl Topology for Lease {
 
     fn start(&self, context: &mut impl Context<Self>) -> Node {
         if !context.cluster().is_member(context.me()) {
-            return Node::Store(Store::start(self, context.now()));
+            return Node::Store(Store::start(self, context));
         }
         self.heartbeat_schedule.start(context, Timer::Heartbeat);
         self.schedule_poll(context);
@@ -340,13 +340,7 @@ impl Lease {
             Role::Candidate { asked_at } if is_granted => *asked_at = None,
             // A pending `Acquire` names the old record, so the store will refuse it.
             Role::Candidate { asked_at } if !is_mine && is_new => *asked_at = None,
-            Role::Leader { unconfirmed_since } if is_granted => {
-                *unconfirmed_since = None;
-                // A store that has restarted can give the lease back to a holder that was replaced.
-                if context.succession().leader() != record.holder {
-                    take_over(context, record);
-                }
-            }
+            Role::Leader { unconfirmed_since } if is_granted => *unconfirmed_since = None,
             // With `poll_every`, a leader goes on instead, until it misses its `renew_deadline`.
             Role::Leader { .. } if !is_mine && self.store_watches() => {
                 stop_leading(member, context)

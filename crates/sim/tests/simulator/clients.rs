@@ -400,8 +400,8 @@ fn a_pause_or_a_slow_clock_defeats_a_lease_and_fencing_tokens_repair_that() {
             &[SLOW_CLOCK, LOCAL, TOKENS],
             &[("conflicting_writes", 0.0), ("rejected_writes", 1400.0)],
         ),
-        // A store that restarts keeps the leader. After a long crash, it waits 6 s before it gives
-        // the lease away.
+        // A store that restarts keeps the leader. After a long crash, the holder has given up,
+        // and gets its lease back with its next heartbeat.
         (
             "paused-lease-holder",
             &["faults=[{kind='crash',nodes='m0',at='1m',for='2s'}]"],
@@ -413,7 +413,7 @@ fn a_pause_or_a_slow_clock_defeats_a_lease_and_fencing_tokens_repair_that() {
             &[
                 ("elections", 1.0),
                 ("two_leaders_s", 0.0),
-                ("failed_requests_false_positive", 100.0 * (26.25 - 5.5)),
+                ("failed_requests_false_positive", 100.0 * (20.5 - 5.5)),
             ],
         ),
     ]);

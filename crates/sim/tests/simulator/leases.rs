@@ -1,7 +1,7 @@
 //! How a leader or a monitor loses its role when it is cut off.
 
 use hbsim_sim::{Estimates, Metric};
-use hbsim_test_support::runs::{first_run, read};
+use hbsim_test_support::runs::{all_runs, first_run, read};
 
 #[test]
 fn a_lease_changes_hands_once_even_if_messages_take_no_time() {
@@ -25,5 +25,25 @@ fn a_monitor_exits_even_if_it_could_be_replaced_later() {
             faults = [{{ kind = 'partition', isolate = 'm0', at = '1m', for = '8s' }}]"
         ));
         assert_eq!(first_run(&scenario).outcome.false_positives, false_positives, "{exit}");
+    }
+}
+
+fn with_lease_of_a_minute(keys: &str, world: &str) -> Estimates {
+    Estimates::of(&all_runs(&read(&format!(
+        "replications = 10\ncluster.nodes = 3
+        topology = {{ kind = 'lease', {keys} }}
+        detector = {{ kind = 'timeout', timeout = '60s' }}\n{world}"
+    ))))
+}
+
+#[test]
+fn a_store_keeps_the_lease_over_a_restart() {
+    let faults = "faults = [{ kind = 'crash', nodes = 'leader', at = '60s' },
+        { kind = 'crash', nodes = 'm0', at = '65s', for = '1s' }]";
+    for (keys, seconds) in
+        [("interval = '1s'", 65.9..66.1), ("poll_every = ['1s', '2s']", 59.0..64.0)]
+    {
+        let detection = with_lease_of_a_minute(keys, faults).value(Metric::DetectionMean);
+        assert!(seconds.contains(&detection.expect("it has crashes")), "{keys}: {detection:?}");
     }
 }

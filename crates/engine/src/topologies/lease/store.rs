@@ -13,22 +13,27 @@ use crate::protocol::{Context, NodeId};
 /// The state of the store.
 pub(crate) struct Store {
     record: Record,
-    /// A real store keeps the lease on disk. Here a restarted one gives it to nobody until its
-    /// holder has renewed it, or must have given up.
-    recovers_until: Time,
     /// Former holders that have been silent since they lost the lease.
     dead_holders: BTreeSet<NodeId>,
 }
 
 impl Store {
-    pub(super) fn start(config: &Lease, now: Time) -> Store {
-        let is_restart = now > Time::ZERO;
-        let recovers_until = if is_restart { now + config.time_to_stop() } else { now };
-        Store {
-            record: Record { holder: None, written: now },
-            recovers_until,
-            dead_holders: BTreeSet::new(),
+    /// The record survives a restart. A store that watches gives its holder a full lease again, as
+    /// etcd does.
+    pub(super) fn start(config: &Lease, context: &mut impl Context<Lease>) -> Store {
+        // At the first start, the disk is empty.
+        let record: Record = postcard::from_bytes(context.disk()).unwrap_or_default();
+        if let Some(holder) = record.holder
+            && config.store_watches()
+        {
+            context.watch(holder);
         }
+        Store { record, dead_holders: BTreeSet::new() }
+    }
+
+    fn write(&mut self, context: &mut impl Context<Lease>, holder: Option<NodeId>) {
+        self.record = Record { holder, written: context.now() };
+        *context.disk() = postcard::to_stdvec(&self.record).expect("numbers can be written");
     }
 
     #[inline]
@@ -45,18 +50,10 @@ impl Store {
             context.unwatch(from);
         }
 
-        // After a restart, only a renewal tells the store who holds the lease.
-        if context.now() < self.recovers_until {
-            if let Message::Renew = message {
-                self.replace_holder(config, context, Some(from));
-            }
-            return;
-        }
-
         match message {
             // The holder extends its lease.
             Message::Renew | Message::Acquire(_) if self.record.holder == Some(from) => {
-                self.record.written = context.now();
+                self.write(context, Some(from));
                 if config.store_watches() {
                     context.heartbeat_received(from, sent);
                 }
@@ -96,8 +93,7 @@ impl Store {
             self.dead_holders.insert(previous);
             context.declare_dead(previous);
         }
-        self.record = Record { holder, written: context.now() };
-        self.recovers_until = context.now(); // The holder is known, so any recovery is over.
+        self.write(context, holder);
 
         let reply = Message::Record(self.record);
         if config.store_watches() {
