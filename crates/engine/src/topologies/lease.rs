@@ -92,6 +92,8 @@ pub(crate) enum Timer {
     Heartbeat(DueTime),
     /// A candidate reads the lease.
     Poll,
+    /// The renewal that was first tried at this time is tried again.
+    Retry(Time),
     /// The renewal that was first tried at this time is too late.
     RenewDeadline(Time),
     /// A holder that has given up stops leading.
@@ -176,6 +178,7 @@ impl Topology for Lease {
                         let now = context.now();
                         *unconfirmed_since = Some(now);
                         context.wake_at(now + self.renew_deadline, Timer::RenewDeadline(now));
+                        self.plan_retry(context, now);
                     }
                     send_to_store(context, Message::Renew);
                 } else if self.store_watches() {
@@ -187,6 +190,12 @@ impl Topology for Lease {
                 self.schedule_poll(context);
                 if let Role::Candidate { .. } = member.role {
                     self.poll(member, context);
+                }
+            }
+            Timer::Retry(since) => {
+                if member.role == (Role::Leader { unconfirmed_since: Some(since) }) {
+                    send_to_store(context, Message::Renew);
+                    self.plan_retry(context, since);
                 }
             }
             Timer::RenewDeadline(since) => {
@@ -257,6 +266,17 @@ impl Lease {
     /// Whether the detector runs at the store. Otherwise each candidate polls, and runs its own.
     fn store_watches(&self) -> bool {
         self.poll_every.is_none()
+    }
+
+    /// Lets a renewal be tried a few times within its deadline, unless the next heartbeats do that.
+    fn plan_retry(&self, context: &mut impl Context<Self>, since: Time) {
+        /// As in Patroni.
+        const ATTEMPTS: u64 = 3;
+        let wait = Span::from_nanos(self.renew_deadline.nanos().div_ceil(ATTEMPTS));
+        let next = context.now() + wait;
+        if wait < self.heartbeat_schedule.interval && next < since + self.renew_deadline {
+            context.wake_at(next, Timer::Retry(since));
+        }
     }
 
     fn schedule_poll(&self, context: &mut impl Context<Self>) {
@@ -468,7 +488,7 @@ impl Traffic for Lease {
     }
 
     fn sends_on_timer(&self, timer: &Timer) -> bool {
-        matches!(timer, Timer::Heartbeat(_) | Timer::Poll)
+        matches!(timer, Timer::Heartbeat(_) | Timer::Retry(_) | Timer::Poll)
     }
 }
 

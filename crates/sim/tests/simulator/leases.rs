@@ -47,3 +47,14 @@ fn a_store_keeps_the_lease_over_a_restart() {
         assert!(seconds.contains(&detection.expect("it has crashes")), "{keys}: {detection:?}");
     }
 }
+
+#[test]
+fn a_renewal_is_tried_again_within_its_deadline() {
+    for world in [
+        "network.loss = 0.01",
+        "faults = [{ kind = 'crash', nodes = 'm0', every = '61s', for = '3s' }]",
+    ] {
+        let results = with_lease_of_a_minute("interval = '10s'", world);
+        assert_eq!(results.total(Metric::FalsePositives), 0.0, "{world}");
+    }
+}
