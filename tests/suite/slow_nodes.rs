@@ -133,6 +133,19 @@ fn a_late_reply_counts_as_long_as_the_real_system_waits_for_it() {
     }
 }
 
+/// A real controller exits if replies take 6 s, but not with 4 s, or with a deadline of 20 s.
+#[test]
+fn a_request_for_a_kubernetes_lease_has_half_of_the_renew_deadline() {
+    let longer = "--set leader-elect-lease-duration=30s --set leader-elect-renew-deadline=20s";
+    for (round_trip_s, changes, exits) in [(4.0, "", false), (6.0, "", true), (6.0, longer, false)]
+    {
+        let slow = delay(round_trip_s).replace("n0", "leader");
+        let count =
+            metric("false_positives", &format!("kubernetes-leader-election {slow} {changes}"));
+        assert_eq!(count > 0.0, exits, "{round_trip_s} {changes}");
+    }
+}
+
 /// A round takes 30 s of grace, 10 s to start, and three failed probes: 70 s from 1.5 min on.
 #[test]
 fn a_pod_that_stays_slow_is_restarted_again_and_again() {

@@ -76,8 +76,8 @@ pub(crate) struct Record {
 pub(crate) enum Message {
     /// The holder renews its lease.
     Renew,
-    /// The reply of the store to all other messages.
-    Record(Record),
+    /// The reply of the store to all other messages, and when the request was sent.
+    Record(Record, Time),
     /// A candidate asks for the record.
     Read,
     /// Asks for the lease, provided that the store still has this record (compare-and-swap). Its
@@ -216,8 +216,10 @@ impl Topology for Lease {
         message: Message,
     ) {
         match (node, message) {
-            (Node::Member(member), Message::Record(record)) => {
-                self.on_record(member, context, record)
+            (Node::Member(member), Message::Record(record, asked_at)) => {
+                if self.ack_timeout.is_none_or(|limit| context.now() <= asked_at + limit) {
+                    self.on_record(member, context, record);
+                }
             }
             (Node::Store(store), message) => store.on_message(self, context, from, sent, message),
             (Node::Member(_), _) => (),
@@ -449,6 +451,8 @@ hbsim_base::table! {
         /// The holder stops leading if it has tried in vain to renew the lease for this long.
         pub renew_deadline: Span = optional::<Span>().above(0).or("`interval`")
             => renew_deadline.unwrap_or(heartbeat_schedule.interval),
+        /// How long a node waits for the reply to one request. A later reply is ignored.
+        ack_timeout: Option<Span> = optional().above(0).or("no limit"),
         /// How long it still accepts writes after it has given up.
         demotion_takes: Span = default(Span::ZERO),
         /// The shortest and the longest time after which a candidate reads the lease again.
@@ -482,7 +486,7 @@ impl Traffic for Lease {
     fn message_kind(message: &Message) -> usize {
         match message {
             Message::Renew => 0,
-            Message::Record(_) => 1,
+            Message::Record(..) => 1,
             Message::Read | Message::Acquire(_) => 2,
         }
     }

@@ -60,12 +60,12 @@ impl Store {
             }
             // Compare-and-swap: nobody has written since the candidate read the record.
             Message::Acquire(seen) if seen == self.record => {
-                return self.replace_holder(config, context, Some(from));
+                return self.replace_holder(config, context, Some(from), sent);
             }
             // A `Read`, or a request that fails. The reply shows who holds the lease.
             _ => (),
         }
-        context.send(from, Message::Record(self.record));
+        context.send(from, Message::Record(self.record, sent));
     }
 
     /// The detector of the store has declared a node dead.
@@ -76,7 +76,7 @@ impl Store {
         node: NodeId,
     ) {
         if self.record.holder == Some(node) {
-            self.replace_holder(config, context, None);
+            self.replace_holder(config, context, None, context.now());
         }
     }
 
@@ -88,6 +88,7 @@ impl Store {
         config: &Lease,
         context: &mut impl Context<Lease>,
         holder: Option<NodeId>,
+        asked_at: Time,
     ) {
         if let Some(previous) = self.record.holder {
             self.dead_holders.insert(previous);
@@ -95,7 +96,7 @@ impl Store {
         }
         self.write(context, holder);
 
-        let reply = Message::Record(self.record);
+        let reply = Message::Record(self.record, asked_at);
         if config.store_watches() {
             if let Some(holder) = holder {
                 context.watch(holder);
