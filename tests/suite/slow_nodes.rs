@@ -119,8 +119,9 @@ fn a_late_reply_counts_as_long_as_the_real_system_waits_for_it() {
         ("nats", 230.0, 250.0),
         ("haproxy", 1.9, 2.1),
         ("zookeeper-session", 9.5, 10.5),
-        ("kafka-broker-kraft", 1.9, 2.1),
-        ("kafka-broker-kraft --set broker.session.timeout.ms=60000", 1.9, 2.1),
+        // A heartbeat arrives every 2 × (interval + round trip), as long as the broker can connect.
+        ("kafka-broker-kraft", 2.4, 2.7),
+        ("kafka-broker-kraft --set broker.session.timeout.ms=60000", 9.5, 10.5),
         ("kafka-broker-kraft-3", 4.4, 4.6),
     ] {
         let evictions = |seconds| {

@@ -16,8 +16,9 @@
 //! Closed ──reconnect_delay──▶ Handshake ──round trip──▶ Greeting ──round trip──▶ Open
 //! ```
 //!
-//! The *greeting* is an exchange between the applications. It has the same deadline as a reply, so
-//! no heartbeat gets through while a round trip takes longer than that.
+//! The *greeting* is an exchange between the applications. Like the handshake, it may take
+//! `connect_timeout`. So if replies are late but the greeting is not, each new connection gets one
+//! heartbeat through.
 
 use hbsim_base::units::{MinMax, Span, Time};
 
@@ -58,7 +59,8 @@ pub(super) fn continue_handshake<T: FullTopology>(
     let must_greet = gave_up_on_reply && !has_greeted;
     tcp.connection.establish(tcp.state.now);
     if must_greet {
-        await_reply(tcp);
+        tcp.connection.unanswered_since = Some(tcp.state.now);
+        set_give_up_timer(tcp, tcp.state.now + tcp.policy().connect_timeout);
         tcp.connection.phase = ConnectionPhase::Greeting;
         tcp.send_handshake(Direction::ToServer);
         return None;
@@ -80,7 +82,7 @@ pub(super) fn continue_handshake<T: FullTopology>(
     client_state.pause_that_stops_io().is_none().then_some(ConnectionEvent::Reopened)
 }
 
-/// The client sends a request or a greeting. Its deadline counts from the first without a reply.
+/// The client sends a request. Its deadline counts from the first without a reply.
 pub(super) fn await_reply(tcp: &mut Tcp<'_, '_, impl FullTopology, impl Detector>) {
     tcp.connection.unanswered_since.get_or_insert(tcp.state.now);
     plan_to_give_up(tcp);
@@ -117,8 +119,8 @@ pub(super) fn give_up_if_stuck(
 
     let phase = tcp.connection.phase;
     let is_overdue = |since| since + tcp.policy().reconnect_after <= now;
-    let is_stuck =
-        phase == ConnectionPhase::Handshake || tcp.connection.stuck_since().is_some_and(is_overdue);
+    let is_connecting = matches!(phase, ConnectionPhase::Handshake | ConnectionPhase::Greeting);
+    let is_stuck = is_connecting || tcp.connection.stuck_since().is_some_and(is_overdue);
     if !is_stuck {
         return plan_to_give_up(&mut tcp);
     }
@@ -170,7 +172,12 @@ pub(super) fn reconnect_delay(
 
 /// The [`reconnect_delay`] is over, and the client begins a new handshake.
 pub(super) fn reconnect(tcp: &mut Tcp<'_, '_, impl FullTopology, impl Detector>) {
-    set_give_up_timer(tcp, tcp.state.now + tcp.policy().connect_timeout);
+    let mut timeout = tcp.policy().connect_timeout;
+    if discovery::has_old_address(tcp.state, tcp.connection.key) {
+        // The client looks up the address whenever a heartbeat has failed, also while it connects.
+        timeout = timeout.min(tcp.policy().reconnect_after);
+    }
+    set_give_up_timer(tcp, tcp.state.now + timeout);
     tcp.connection.phase = ConnectionPhase::Handshake;
     tcp.send_handshake(Direction::ToServer);
 }
