@@ -88,6 +88,11 @@ fn handle_delayed_events<T: FullTopology>(
             }
             ScheduledEvent::ConnectionRefused(in_flight) => process_refusal(run, in_flight),
             ScheduledEvent::ConnectionClosed(close) => close.process(run),
+            ScheduledEvent::Timer { .. } | ScheduledEvent::Departure(_) => {
+                run.state.tcp_memory.overdue_since = Some(due_at);
+                run.handle_event_out_of_line(event);
+                run.state.tcp_memory.overdue_since = None;
+            }
             event => run.handle_event_out_of_line(event),
         }
     }

@@ -51,7 +51,7 @@ hbsim_base::table! {
         /// A lasting connection is replaced if a message is stuck on it for this long.
         reconnect_after: Option<Span> = optional().above(0).or("`\"925s\"`"),
         /// Whether only a message that is stuck in the network counts for `reconnect_after`, or any
-        /// heartbeat or probe without a reply.
+        /// heartbeat or probe without a reply. With `"silence"`, a pause of the sender counts, too.
         reconnect_on: Option<ReconnectOn> = optional().or("`\"stuck-packet\"`")
             .needs("reconnect_after"),
         /// The minimum and the maximum wait before the new connection is opened.
@@ -98,6 +98,8 @@ enum ReconnectOn {
     StuckPacket,
     /// A reply takes too long, for whatever reason.
     LateReply,
+    /// The same, but the time also runs while a pause keeps the client from asking.
+    Silence,
 }
 
 impl Keyword for ConnectionUse {}
@@ -171,7 +173,11 @@ impl NetworkConfig {
         ConnectionPolicy {
             is_per_request: self.connection == Some(ConnectionUse::PerRequest),
             reconnect_after: self.reconnect_after.unwrap_or(kernel.reconnect_after),
-            gives_up_on_late_reply: self.reconnect_on == Some(ReconnectOn::LateReply),
+            gives_up_on_late_reply: matches!(
+                self.reconnect_on,
+                Some(ReconnectOn::LateReply | ReconnectOn::Silence)
+            ),
+            counts_own_pause: self.reconnect_on == Some(ReconnectOn::Silence),
             reconnect_delay: self.reconnect_delay.unwrap_or(kernel.reconnect_delay),
             connect_timeout: self.connect_timeout.unwrap_or(kernel.connect_timeout),
             on_disconnect: self.on_disconnect.unwrap_or(kernel.on_disconnect),

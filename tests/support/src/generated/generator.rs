@@ -187,7 +187,7 @@ const OF_OPERATIONS: &[&str] = &[
     "clients = { rate = '100/s', capacity = <'26/s'|'40/s'|'60/s'>, backlog = <0|20|5000><|, \
      retries = 2> }<|\ncluster.heartbeats_by = 'application'\nonly_for = 'pull'|\n\
      cluster.heartbeats_by = 'application'>",
-    "network = { transport = 'tcp', reconnect_on = <'late-reply'|'late-reply'|'stuck-packet'>, \
+    "network = { transport = 'tcp', reconnect_on = <'late-reply'|'silence'|'stuck-packet'>, \
      reconnect_after = <'400ms'|'2s'> }",
     "network = { transport = 'tcp', reconnect_on = 'late-reply', reconnect_after = '1s' }\n\
      topology = { acknowledge = true, replaced_after = '2s', discovery_takes = '1s' }",

@@ -83,8 +83,8 @@ pub(super) fn continue_handshake<T: FullTopology>(
 }
 
 /// The client sends a request. Its deadline counts from the first without a reply.
-pub(super) fn await_reply(tcp: &mut Tcp<'_, '_, impl FullTopology, impl Detector>) {
-    tcp.connection.unanswered_since.get_or_insert(tcp.state.now);
+pub(super) fn await_reply(tcp: &mut Tcp<'_, '_, impl FullTopology, impl Detector>, since: Time) {
+    tcp.connection.unanswered_since.get_or_insert(since);
     plan_to_give_up(tcp);
 }
 
