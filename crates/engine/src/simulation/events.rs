@@ -76,6 +76,8 @@ pub(super) enum TcpEvent {
     GiveUp,
     /// The client connects again.
     Connect,
+    /// The new connection is ready, and the client tries its heartbeat again.
+    NextAttempt,
 }
 
 /// The message that a connection was closed, on its way from the host of a crashed process to an

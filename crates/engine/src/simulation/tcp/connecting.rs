@@ -55,11 +55,17 @@ pub(super) fn continue_handshake<T: FullTopology>(
     }
 
     let has_greeted = tcp.connection.phase == ConnectionPhase::Greeting;
-    let gave_up_on_reply = tcp.connection.unanswered_since.is_some();
-    let must_greet = gave_up_on_reply && !has_greeted;
+    if has_greeted && let Some(time) = next_attempt(tcp) {
+        set_give_up_timer(tcp, time + tcp.policy().connect_timeout);
+        tcp.schedule_traffic(time, TcpEvent::NextAttempt);
+        return None;
+    }
+
+    let waiting_since = tcp.connection.unanswered_since;
+    let must_greet = waiting_since.is_some() && !has_greeted;
     tcp.connection.establish(tcp.state.now);
     if must_greet {
-        tcp.connection.unanswered_since = Some(tcp.state.now);
+        tcp.connection.unanswered_since = waiting_since;
         set_give_up_timer(tcp, tcp.state.now + tcp.policy().connect_timeout);
         tcp.connection.phase = ConnectionPhase::Greeting;
         tcp.send_handshake(Direction::ToServer);
@@ -80,6 +86,17 @@ pub(super) fn continue_handshake<T: FullTopology>(
     }
     // A paused client is not told, because it sends its next heartbeat anyway when it resumes.
     client_state.pause_that_stops_io().is_none().then_some(ConnectionEvent::Reopened)
+}
+
+/// A heartbeat that waits for its connection has its deadline, too, and the client pauses after each
+/// that fails. This is the end of such a pause, or `None` if a heartbeat is waiting now.
+fn next_attempt(tcp: &Tcp<'_, '_, impl FullTopology, impl Detector>) -> Option<Time> {
+    let now = tcp.state.now;
+    let deadline = tcp.policy().reconnect_after;
+    let cycle = deadline + tcp.policy().reconnect_delay.min;
+    let waited = now - tcp.connection.unanswered_since?;
+    let in_cycle = Span::from_nanos(waited.nanos() % cycle.nanos());
+    (in_cycle >= deadline).then(|| now + (cycle - in_cycle))
 }
 
 /// The client sends a request. Its deadline counts from the first without a reply.
@@ -178,6 +195,9 @@ pub(super) fn reconnect(tcp: &mut Tcp<'_, '_, impl FullTopology, impl Detector>)
         timeout = timeout.min(tcp.policy().reconnect_after);
     }
     set_give_up_timer(tcp, tcp.state.now + timeout);
+    if let Some(since) = &mut tcp.connection.unanswered_since {
+        *since = tcp.state.now;
+    }
     tcp.connection.phase = ConnectionPhase::Handshake;
     tcp.send_handshake(Direction::ToServer);
 }
