@@ -8,10 +8,6 @@ fn main() -> Result<(), Error> {
         scenario: ScenarioInput::built_in("kafka-consumer")?,
         detect: Some("< 90s".parse()?),
         survive: Some("pause 60s".parse()?),
-        messages: None,
-        keep: Vec::new(),
-        over: Vec::new(),
-        curves: false,
     };
     print!("{}", Session::new().answer(&request)?);
     Ok(())

@@ -53,7 +53,7 @@ pub use session::{Protocols, Session};
 pub use simulation::Simulation;
 pub(crate) use so_far::AnswerSoFar;
 pub(crate) use trace::{TRACE_SIGNATURE, TraceRequest, TracedNodes, trace};
-pub use tune::{DetectionGoal, MessagesGoal, SurvivalGoal};
+pub use tune::{DetectionGoal, SurvivalGoal};
 pub use why::FirstFailure;
 pub(crate) use workspace::{Detail, Workspace};
 

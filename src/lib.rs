@@ -110,6 +110,6 @@ pub use hbsim_sim::runner::Progress;
 
 pub use crate::answers::Summary;
 pub use crate::commands::{
-    ConditionsInput, DetectionGoal, FirstFailure, MessagesGoal, Protocols, Request, ScenarioInput,
-    Session, Simulation, SurvivalGoal,
+    ConditionsInput, DetectionGoal, FirstFailure, Protocols, Request, ScenarioInput, Session,
+    Simulation, SurvivalGoal,
 };

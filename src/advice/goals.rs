@@ -1,4 +1,4 @@
-//! The goals of `hbsim tune`, and how they are read from `--detect`, `--survive` and `--messages`.
+//! The goals of `hbsim tune`, and how they are read from `--detect` and `--survive`.
 //!
 //! For example, `--detect 30s --survive "pause 10s"` asks for a setting that detects a crash within
 //! 30 s, and declares no node dead that pauses for 10 s.
@@ -6,13 +6,14 @@
 use std::fmt;
 
 use hbsim_base::config::closest_match;
-use hbsim_base::error::{Error, printable};
+use hbsim_base::error::printable;
 use hbsim_base::logs::ReplayKind;
 use hbsim_base::units::Span;
 use hbsim_base::written_as_text;
 use hbsim_sim::results::{DetectedBy, Statistic};
 use hbsim_sim::scenario::Scenario;
 
+use super::evidence;
 use super::node_fault::NodeFault;
 
 /// All goals. Each can be missing.
@@ -22,11 +23,11 @@ pub(crate) struct Goals {
     pub detection: Option<DetectionGoal>,
     /// What must cause no false positive.
     pub survival: Option<SurvivalGoal>,
-    /// Goals that `tune` adds itself: the longest pause and the longest outage in the user's logs,
-    /// unless `survival` already asks for as much.
+    /// Goals that `tune` adds itself: the longest pause and the longest outage in the user's logs.
     pub logged: Vec<SurvivalGoal>,
-    /// The limit for messages.
-    pub messages: Option<MessagesGoal>,
+    /// How long a node of the scenario needs to start. It must always survive that.
+    pub startup: Span,
+    pub counts_stall_as_pause: bool,
     /// The share by which a recommendation should beat the goals for detection and survival. With
     /// 0.2, it should detect a crash within 24 s if the goal is 30 s.
     pub margin: f64,
@@ -38,44 +39,34 @@ const SMALL_MARGIN: f64 = 0.05;
 /// defaults of their system, and 18 to 29 % with short timeouts.
 const LARGE_MARGIN: f64 = 0.2;
 
-/// What a goal is about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum GoalKind {
-    Detection,
-    Survival,
-    Messages,
-}
+/// A log is only a sample, so its longest fault gets this factor instead of a margin. Of 35 public
+/// GC logs, 19 had a longer pause in their second half, but only 6 had one that was twice as long.
+pub(super) const LOG_FACTOR: f64 = 2.0;
 
-impl GoalKind {
-    pub(crate) const ALL: [GoalKind; 3] =
-        [GoalKind::Detection, GoalKind::Survival, GoalKind::Messages];
+/// How much a setting is to beat the goals.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Margin {
+    Full,
+    ExceptForLogs,
+    None,
 }
 
 impl Goals {
-    /// How many goals there are.
+    /// How many goals the user has given.
     pub(crate) fn count(&self) -> usize {
-        let given = [self.detection.is_some(), self.survival.is_some(), self.messages.is_some()];
-        given.into_iter().filter(|is_given| *is_given).count() + self.logged.len()
+        usize::from(self.detection.is_some()) + usize::from(self.survival.is_some())
     }
 
-    /// Completes the user's goals with what follows from the scenario: `margin` and `logged`.
-    /// Refuses a goal about outages if the preset does not simulate them.
-    pub(super) fn adapt_to(&mut self, scenario: &Scenario) -> Result<(), Error> {
-        if let Some(note) = NodeFault::Outage.unsimulated_in(scenario)
-            && let Some(goal) = self.survival
-            && goal.faults().contains(&NodeFault::Outage)
-        {
-            let reason = format!("{} does not simulate an outage: {note}", scenario.name);
-            let help = format!("ask for a pause, such as --survive \"pause {}\"", goal.length);
-            return Err(Error::invalid(reason).with_help(help));
-        }
+    /// Completes the user's goals with what follows from the scenario.
+    pub(super) fn adapt_to(&mut self, scenario: &Scenario) {
+        self.startup = scenario.members.startup;
+        self.counts_stall_as_pause = evidence::counts_stall_as_pause(scenario);
         self.margin = if scenario.is_measured() { SMALL_MARGIN } else { LARGE_MARGIN };
 
         // A timeout that a real fault has already exceeded is no good advice. But a review without
         // goals gets none from the logs either.
         if self.count() == 0 {
-            return Ok(());
+            return;
         }
         for (kind, fault) in
             [(ReplayKind::Pause, NodeFault::Pause), (ReplayKind::Outage, NodeFault::Outage)]
@@ -84,13 +75,10 @@ impl Goals {
                 continue;
             }
             let longest = scenario.faults.iter().filter_map(|one| one.longest_replayed(kind)).max();
-            if let Some(length) = longest
-                && length > self.length_of(fault)
-            {
+            if let Some(length) = longest {
                 self.logged.push(SurvivalGoal { fault: Some(fault), length });
             }
         }
-        Ok(())
     }
 
     /// Whether the user's goal for survival names this fault.
@@ -103,10 +91,36 @@ impl Goals {
         self.survival.into_iter().chain(self.logged.iter().copied())
     }
 
-    /// The length of a fault that must be survived; zero if there is no such goal.
-    pub(super) fn length_of(&self, fault: NodeFault) -> Span {
-        let about_it = self.to_survive().filter(|goal| goal.faults().contains(&fault));
-        about_it.map(|goal| goal.length).max().unwrap_or_default()
+    /// The fault whose trials stand for this one.
+    pub(super) fn tried_as(&self, fault: NodeFault) -> NodeFault {
+        if fault == NodeFault::Stall && self.counts_stall_as_pause {
+            NodeFault::Pause
+        } else {
+            fault
+        }
+    }
+
+    /// Zero if no goal is about this fault.
+    pub(super) fn length_to_survive(&self, fault: NodeFault, margin: Margin) -> Span {
+        let is_about_it = |goal: &&SurvivalGoal| {
+            goal.faults().iter().any(|one| self.tried_as(*one) == self.tried_as(fault))
+        };
+        let [mut given, logged] = [self.survival.as_slice(), &self.logged]
+            .map(|goals| goals.iter().find(is_about_it).map_or(Span::ZERO, |goal| goal.length));
+        if fault == NodeFault::Start {
+            given = given.max(self.startup);
+        }
+        match margin {
+            Margin::Full => given.scaled(1.0 + self.margin).max(logged.scaled(LOG_FACTOR)),
+            Margin::ExceptForLogs => given.scaled(1.0 + self.margin).max(logged),
+            Margin::None => given.max(logged),
+        }
+    }
+
+    /// The seconds within which a failure must be detected, if there is such a goal.
+    pub(super) fn time_to_detect(&self, margin: Margin) -> Option<f64> {
+        let share = if margin == Margin::None { 1.0 } else { 1.0 - self.margin };
+        Some(share * self.detection?.limit.seconds())
     }
 
     /// The length of the longest fault that must be survived.
@@ -200,12 +214,14 @@ pub struct SurvivalGoal {
     pub(crate) length: Span,
 }
 
-const FAULTS: [(&str, NodeFault); 5] = [
+const FAULTS: [(&str, NodeFault); 6] = [
     ("stall", NodeFault::Stall),
     ("pause", NodeFault::Pause),
     ("outage", NodeFault::Outage),
     ("slow", NodeFault::Slow),
     ("start", NodeFault::Start),
+    // The table has this word.
+    ("delay", NodeFault::Slow),
 ];
 
 impl SurvivalGoal {
@@ -243,43 +259,6 @@ impl fmt::Display for SurvivalGoal {
             }
             None => write!(f, "{}", self.length),
         }
-    }
-}
-
-/// A limit for the messages of the whole cluster. It is parsed from a text such as `< 100/s`.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct MessagesGoal {
-    pub(crate) per_s: f64,
-}
-
-impl MessagesGoal {
-    fn read(text: &str) -> Result<MessagesGoal, String> {
-        let (left, right) = split_comparison(text);
-        match right.strip_suffix("/s").and_then(|number| number.trim().parse::<f64>().ok()) {
-            Some(per_s) if left.is_empty() && per_s > 0.0 && per_s.is_finite() => {
-                Ok(MessagesGoal { per_s })
-            }
-            _ => Err(format!(
-                "`{}` is not a rate of messages; write it like \"< 100/s\"",
-                printable(text)
-            )),
-        }
-    }
-
-    /// A simulated rate as a multiple of the limit. Above 1, the goal is missed.
-    pub(super) fn shortfall(self, per_s: f64) -> f64 {
-        /// Lost messages get no reply, so a setting right at the limit would seem to be below it.
-        /// To prevent that, the simulated rate is raised by this share.
-        const MISSING_MESSAGES: f64 = 0.005;
-        (1.0 + MISSING_MESSAGES) * per_s / self.per_s
-    }
-}
-
-written_as_text!(MessagesGoal);
-
-impl fmt::Display for MessagesGoal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "< {}/s", self.per_s)
     }
 }
 

@@ -4,7 +4,7 @@ use hbsim_base::units::Span;
 use hbsim_sim::model::{FaultEffect, PauseScope};
 use hbsim_sim::scenario::{Affected, Scenario};
 
-/// What can happen to one node: the rows of a review.
+/// What can happen to one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum NodeFault {
     /// The process is gone, and its host refuses connections.
@@ -24,24 +24,24 @@ pub(crate) enum NodeFault {
 }
 
 impl NodeFault {
-    pub(crate) const ALL: [NodeFault; 7] = [
-        NodeFault::Kill,
-        NodeFault::DeadMachine,
-        NodeFault::Pause,
-        NodeFault::Stall,
-        NodeFault::Outage,
-        NodeFault::Slow,
-        NodeFault::Start,
-    ];
+    pub(crate) const SURVIVABLE: [NodeFault; 5] =
+        [NodeFault::Pause, NodeFault::Stall, NodeFault::Outage, NodeFault::Slow, NodeFault::Start];
 
-    /// Whether a node can survive it.
-    pub(crate) fn is_survivable(self) -> bool {
-        !matches!(self, NodeFault::Kill | NodeFault::DeadMachine)
+    /// What a sentence calls it.
+    pub(crate) fn noun(self) -> &'static str {
+        match self {
+            NodeFault::Kill | NodeFault::DeadMachine => "crash",
+            NodeFault::Pause => "pause",
+            NodeFault::Stall => "stall",
+            NodeFault::Outage => "outage",
+            NodeFault::Slow => "delay",
+            NodeFault::Start => "start",
+        }
     }
 
-    /// Whether a node that has it for ever should be declared dead.
-    pub(crate) fn needs_detection(self) -> bool {
-        !matches!(self, NodeFault::Slow | NodeFault::Start)
+    pub(crate) fn with_article(self) -> String {
+        let article = if self == NodeFault::Outage { "an" } else { "a" };
+        format!("{article} {}", self.noun())
     }
 
     /// A separate limit that the scenario has for this fault besides its timeout: how long a stall,

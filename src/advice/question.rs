@@ -1,23 +1,21 @@
 //! What the user asks of `tune`, and the steps that answer it.
 //!
 //! [`Question::new`] checks the goals and the options without simulating anything.
-//! [`Question::answer`] then searches for a setting, and tries it in longer runs.
+//! [`Question::answer`] then reviews some settings, and counts their false positives.
 
 use hbsim_base::config::{Assignment, Document, InputFiles};
 use hbsim_base::error::Error;
 use hbsim_base::units::{short_duration, short_number};
 use hbsim_sim::cell::CellResult;
-use hbsim_sim::scenario::{Scenario, full_path, main_key};
+use hbsim_sim::scenario::Scenario;
 
 use super::answer::Advice;
-use super::cascade::CascadeRisk;
 use super::count::{Count, FollowUpSweep};
 use super::goals::Goals;
 use super::recommendation::tune;
 use super::review::{Reviewer, Steps};
 use super::trials::Trials;
-use super::{restrictions, stalls};
-use crate::analysis::settings::Settings;
+use crate::analysis::settings::{Setting, Settings};
 
 /// Trials that wait for fewer heartbeats than this are never refused. The timeouts of the presets
 /// cover up to 600.
@@ -31,61 +29,28 @@ const FAST_PATH_SPEEDUP: f64 = 4.0;
 /// The settings that may be tried, and the goals.
 pub(crate) struct Question {
     pub settings: Settings,
-    /// A wider choice, which ignores `--keep` and includes settings with warnings.
-    unrestricted: Settings,
-    pub goals: Goals,
+    goals: Goals,
+    /// The arguments of `--set` that remove the example faults of a preset. They are not the user's,
+    /// so their false positives do not count.
+    without_examples: Vec<String>,
 }
 
 impl Question {
-    /// `set`, `keep` and `over` are the options of these names. The document already has the
-    /// changes of `set`, whose keys must be full paths.
+    /// The document already has the changes of `set`, whose keys must be full paths.
     pub(crate) fn new(
         document: Document,
         files: InputFiles,
         set: &[Assignment],
         mut goals: Goals,
-        keep: &[String],
-        over: &[Assignment],
+        without_examples: Vec<String>,
     ) -> Result<Question, Error> {
-        if goals.count() == 0 && !(over.is_empty() && keep.is_empty()) {
-            let help = "add a goal such as --detect 30s, or review one setting with --set";
-            return Err(
-                Error::invalid("--keep and --over have no effect without a goal").with_help(help)
-            );
-        }
-
-        let mut settings = Settings::of(document.clone(), files)?;
-        let topology = &settings.current.topology;
-        if topology.own_timeout().is_some() && goals.count() > 0 && over.is_empty() {
-            let kind = topology.kind();
-            let reason = format!("tune does not know which setting of {kind} is its timeout");
-            let help =
-                "name it with --over topology.KEY=2s..20s, or leave out the goals for a review";
-            return Err(Error::invalid(reason).with_help(help));
-        }
-
-        goals.adapt_to(&settings.current)?;
+        let mut settings = Settings::of(document, files)?;
+        goals.adapt_to(&settings.current);
         check_length_of_trials(&settings.current, &goals)?;
         for change in set {
             settings.adapt_to_override(&change.key);
         }
-
-        let mut unrestricted = settings.clone();
-        unrestricted.allows_warnings = true;
-        let full_key = |key: &str| match full_path(&document, key) {
-            Ok(path) => Ok(path),
-            // Fall back on hbsim's own key, for which a parameter of the real system may stand.
-            Err(reason) => main_key(key).map(str::to_owned).ok_or(Error::invalid(reason)),
-        };
-        for key in keep {
-            restrictions::keep(&mut settings, &full_key(key)?)?;
-        }
-        for choice in over {
-            let choice = Assignment::new(&full_key(&choice.key)?, &choice.value);
-            restrictions::restrict(&mut settings, &choice)?;
-            restrictions::restrict(&mut unrestricted, &choice)?;
-        }
-        Ok(Question { settings, unrestricted, goals })
+        Ok(Question { settings, goals, without_examples })
     }
 
     /// Chooses a setting, and counts its false positives. The caller provides two things that only
@@ -94,32 +59,25 @@ impl Question {
     pub(crate) fn answer<S: Steps>(
         &self,
         steps: &mut S,
-        plain_runs: impl FnOnce(&mut S, &Scenario) -> Result<CellResult, Error>,
+        plain_runs: impl Fn(&mut S, &Scenario) -> Result<CellResult, Error>,
         command_of_sweep: impl FnOnce(FollowUpSweep) -> String,
     ) -> Result<Advice, Error> {
-        let mut reviewer = Reviewer::new(&self.settings, &self.goals, steps);
-        let tuning = tune(&mut reviewer, &self.unrestricted)?;
-        let chosen = &tuning.chosen;
-        let scenario = self.settings.scenario_with(&chosen.setting.assignments)?;
+        let Question { settings, goals, without_examples } = self;
+        let tuning = tune(&mut Reviewer::new(settings, goals, steps))?;
+        let chosen = &tuning.recommendation().unwrap_or(&tuning.current).setting;
 
-        let cascade = steps.step(&scenario, |workers| {
-            CascadeRisk::find(&scenario, chosen.detection.value, workers)
-        })?;
-        let count = Count::of(&plain_runs(steps, &scenario)?);
+        let mut count_of = |setting: &Setting| {
+            let changes = [&setting.assignments[..], without_examples].concat();
+            Ok::<_, Error>(Count::of(&plain_runs(steps, &settings.scenario_with(&changes)?)?))
+        };
+        let count = count_of(chosen)?;
+        let count_before =
+            if chosen.is_current() { None } else { Some(count_of(&tuning.current.setting)?) };
+
+        let scenario = settings.scenario_with(&chosen.assignments)?;
         let sweep_command =
-            command_of_sweep(FollowUpSweep::of(&self.settings, &chosen.setting, &scenario, &count));
-
-        Ok(Advice {
-            tuning,
-            scenario,
-            count,
-            sweep_command,
-            cascade,
-            assumes_worse_stall: stalls::leaves_stalls_open(&self.settings),
-            has_values_from_user: self.settings.has_values_from_user(),
-            curves: Vec::new(),
-            other_timeouts: Vec::new(),
-        })
+            command_of_sweep(FollowUpSweep::of(settings, chosen, &scenario, &count));
+        Ok(Advice { goals: goals.clone(), tuning, scenario, count, count_before, sweep_command })
     }
 }
 

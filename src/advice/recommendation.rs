@@ -1,156 +1,234 @@
-//! The rule by which `hbsim tune` chooses a setting. If the current setting meets the goals, it
-//! stays. Otherwise a [`Search`] looks for the smallest change that meets them.
+//! Decides which settings the table shows, and what follows from them.
 //!
-//! Take `--detect 30s --survive 10s` with a margin of 20 %. The search proposes the longest round
-//! timeout that detects a failure within 24 s, provided that it survives faults of 12 s. With
-//! `--survive 10s` alone, it proposes the shortest round timeout that survives 12 s.
+//! The user's setting stays if it meets the goals. Otherwise the first of these that does is
+//! recommended: the same setting with a raised limit, a step of the series, and the defaults.
 //!
-//! [`space`] says which settings are tried, and [`search`] which of them wins. If none meets the
-//! goals, further searches look for [`Compromises`].
-//!
-//! - A *takeover* is the replacement of a monitor that is cut off. It is *riskier* with a setting
-//!   if clearly more healthy nodes are declared dead during it than with the current setting. Such
-//!   a setting is never recommended.
-//! - A setting is *inadvisable* if it has a riskier takeover or warnings.
-//!
-//! Results of trials are stored by their position in the search, so that it can be resumed. If you
-//! change which trials are run, or their order, stored results no longer fit. Then increase
-//! `ENGINE_REVISION`, because results of another revision are refused.
-
-mod search;
-mod space;
+//! Results of trials are stored in the order in which they are needed, so that a command can be
+//! resumed. If you change that order, increase `ENGINE_REVISION`, which refuses the stored results.
 
 use hbsim_base::error::Error;
+use hbsim_base::units::Span;
 
-use super::goals::Goals;
-use super::node_fault::NodeFault;
+use super::choice::{self, Candidates};
+use super::evidence;
+use super::goals::{LOG_FACTOR, Margin};
 use super::review::{Breakdown, Review, Reviewer, Steps};
-use super::{lines, restrictions};
-use crate::analysis::settings::{Setting, Settings};
-use search::Search;
-use space::{Aim, SearchSpace};
+use super::series::{defaults, raised_limits, series};
+use super::trials::Effort;
+use crate::analysis::settings::Setting;
 
-/// Round values are about this factor apart.
-const ROUND_STEP: f64 = 1.1;
-/// Two times differ *clearly* from this factor on. A smaller difference may come from rounding.
-const NOTICEABLE_RATIO: f64 = ROUND_STEP;
+/// If the user's setting survives their fault, another one is shown that waits this much longer.
+const MORE_TOLERANT: f64 = 2.0;
 
-/// The result of a search.
+/// The rows of the table, and the conclusion.
 pub(crate) struct Tuning {
-    pub goals: Goals,
-    pub meets_goals: bool,
-    /// The recommendation, or else the nearest setting. Only its table is complete.
-    pub chosen: Review,
     pub current: Review,
-    /// Only searched for if there is no recommendation.
-    pub compromises: Compromises,
+    /// Only a real system has defaults. They can be the same setting as another row.
+    pub defaults: Option<Review>,
+    pub conclusion: Conclusion,
 }
 
-/// Reviews the current setting, and searches for another one if it misses a goal. `unrestricted`
-/// also has the settings that have warnings or ignore `--keep`. Those are never recommended, and
-/// only offered as a compromise.
-pub(crate) fn tune(
-    reviewer: &mut Reviewer<'_, impl Steps>,
-    unrestricted: &Settings,
-) -> Result<Tuning, Error> {
-    let settings = reviewer.settings;
-    let goals = reviewer.goals;
-    // The table compares the survived delay with that of the current setting, so ask for that row.
-    let current = reviewer.review(&settings.unchanged()?, &[NodeFault::Slow])?;
-
-    let allows_current = restrictions::allows_current(settings);
-    let current_suffices = current.misses(goals).is_empty() && allows_current;
-    // If 100 % of the crashes go undetected, the cluster lacks something that no timeout gives it.
-    let is_hopeless = matches!(current.breakdown, Some(Breakdown::Undetected(_, 1.0)));
-
-    let space = SearchSpace::new(settings, goals, &current);
-    let mut compromises = Compromises::default();
-    let setting = if current_suffices || is_hopeless {
-        current.setting.clone()
-    } else if let Some(recommended) = (Search { reviewer, space }).recommend()? {
-        recommended
-    } else {
-        compromises = find_compromises(reviewer, space, unrestricted)?;
-        compromises.first_nearer_than(&current, goals).unwrap_or(&current).setting.clone()
-    };
-    let chosen = reviewer.review(&setting, &NodeFault::ALL)?;
-
-    // A compromise can turn out to meet the goals, too. So judge by the final review, and not by
-    // whether the search has found something.
-    let passes_review =
-        chosen.cluster_works() && chosen.misses(goals).is_empty() && !chosen.has_riskier_takeover;
-    // Two things overrule that review. The current setting may not be among the values of `--over`.
-    // And with an inadvisable compromise, the goals count as missed even if another was chosen.
-    let is_current = chosen.setting.is_current();
-    let is_ruled_out = is_current && !allows_current;
-    let meets_goals =
-        passes_review && !is_ruled_out && compromises.inadvisable_with_takeover().is_none();
-
-    // If both are the same setting, the chosen one has the more complete table.
-    let current = if is_current { chosen.clone() } else { current };
-
-    Ok(Tuning { goals: goals.clone(), meets_goals, chosen, current, compromises })
+#[expect(clippy::large_enum_variant, reason = "a command has only one")]
+pub(crate) enum Conclusion {
+    NoGoals,
+    /// A goal depends on something that is not simulated, which this sentence names.
+    Unknown(String),
+    /// The current setting meets the goals. That is no all-clear for a fault that the user has seen.
+    Stay {
+        more_tolerant: Option<Review>,
+    },
+    Change(Review),
+    /// This setting meets the goals, but a rule warns against it.
+    Risky(Review),
+    /// The current setting misses a goal, and there is no timeout that could be changed.
+    NothingToSet,
+    /// No step meets the goals. These come nearest to the one for detection and for survival.
+    OutOfReach {
+        quick: Option<Review>,
+        tolerant: Option<Review>,
+    },
 }
 
-/// What can be offered if no allowed setting meets all goals.
-#[derive(Default)]
-pub(crate) struct Compromises {
-    /// The setting that comes nearest to the goal for the detection time.
-    pub faster: Option<Review>,
-    /// A setting that meets all other goals.
-    pub slower: Option<Review>,
-    /// A setting that meets the goals, but is inadvisable or changes a value of `--keep`.
-    pub excluded: Option<Review>,
-}
-
-impl Compromises {
-    /// The `excluded` setting, if it is inadvisable and the monitor can be replaced.
-    fn inadvisable_with_takeover(&self) -> Option<&Review> {
-        self.excluded.as_ref().filter(|one| one.takeover.is_some() && one.is_inadvisable())
-    }
-
-    /// The first compromise that is nearer to the goals than the current setting. An inadvisable
-    /// one comes first, so that its table shows how harmful it makes a takeover.
-    fn first_nearer_than(&self, current: &Review, goals: &Goals) -> Option<&Review> {
-        let candidates =
-            [self.inadvisable_with_takeover(), self.faster.as_ref(), self.slower.as_ref()];
-        candidates.into_iter().flatten().find(|one| one.is_nearer_than(current, goals))
-    }
-}
-
-/// Searches again after nothing was found in `space`, and gives up another requirement each time.
-fn find_compromises(
-    reviewer: &mut Reviewer<'_, impl Steps>,
-    space: SearchSpace<'_>,
-    unrestricted: &Settings,
-) -> Result<Compromises, Error> {
-    // Keep the goals, but allow more settings.
-    let mut wider = Search { reviewer, space: SearchSpace { settings: unrestricted, ..space } };
-    let mut excluded = wider.recommend()?;
-    if space.current.takeover.is_some() {
-        // Also allow a riskier takeover, and take the result with fewer warnings.
-        wider.space.allows_riskier_takeover = true;
-        let riskier = wider.recommend()?;
-        excluded =
-            [excluded, riskier].into_iter().flatten().min_by_key(|one| lines::warnings(one).len());
-    }
-
-    // Keep only the goal for the detection time, and then only the other goals.
-    let mut faster = None;
-    let mut slower = None;
-    if let Some(goal) = space.goals.detection {
-        faster = Search { reviewer, space }.fastest(goal.limit.seconds())?;
-        if space.goals.count() > 1 {
-            let however_slow = SearchSpace { aim: Aim::ShortestSafe, ..space };
-            slower = Search { reviewer, space: however_slow }.recommend()?;
+impl Tuning {
+    pub(super) fn recommendation(&self) -> Option<&Review> {
+        match &self.conclusion {
+            Conclusion::Stay { .. } => Some(&self.current),
+            Conclusion::Change(review) => Some(review),
+            _ => None,
         }
     }
 
-    let mut review =
-        |found: Option<Setting>| found.map(|one| reviewer.review(&one, &[])).transpose();
-    Ok(Compromises {
-        faster: review(faster)?,
-        slower: review(slower)?,
-        excluded: review(excluded)?,
-    })
+    /// The settings besides the user's and the defaults, with their names.
+    pub(super) fn candidates(&self) -> Vec<(&'static str, &Review)> {
+        let named = match &self.conclusion {
+            Conclusion::Stay { more_tolerant } => vec![("tolerant", more_tolerant.as_ref())],
+            Conclusion::Change(review) => vec![("advised", Some(review))],
+            Conclusion::Risky(review) => vec![("risky", Some(review))],
+            Conclusion::OutOfReach { quick, tolerant } => {
+                vec![("quick", quick.as_ref()), ("tolerant", tolerant.as_ref())]
+            }
+            _ => Vec::new(),
+        };
+        named.into_iter().filter_map(|(name, review)| Some((name, review?))).collect()
+    }
+
+    /// Each setting once, under its first name.
+    pub(super) fn rows(&self) -> Vec<(&'static str, &Review)> {
+        let mut rows = vec![("yours", &self.current)];
+        let defaults = self.defaults.iter().map(|review| ("defaults", review));
+        for (name, review) in defaults.chain(self.candidates()) {
+            if rows.iter().all(|(_, earlier)| !earlier.has_same_setting_as(review)) {
+                rows.push((name, review));
+            }
+        }
+        rows
+    }
+}
+
+pub(super) fn tune(reviewer: &mut Reviewer<'_, impl Steps>) -> Result<Tuning, Error> {
+    let settings = reviewer.settings;
+    let current = reviewer.review(&settings.setting(&[])?)?;
+    let defaults = reviewer.review_if_any(defaults(settings).as_ref())?;
+    let conclusion = conclude(reviewer, &current, defaults.as_ref())?;
+    Ok(Tuning { current, defaults, conclusion })
+}
+
+fn conclude(
+    reviewer: &mut Reviewer<'_, impl Steps>,
+    current: &Review,
+    defaults: Option<&Review>,
+) -> Result<Conclusion, Error> {
+    let Reviewer { settings, goals, .. } = *reviewer;
+    if goals.count() == 0 {
+        return Ok(Conclusion::NoGoals);
+    }
+    if let Some(reason) = evidence::reason_for_no_verdict(&settings.current, goals) {
+        return Ok(Conclusion::Unknown(reason));
+    }
+
+    let has_timeout = !settings.timeouts.values.is_empty()
+        && (settings.current.evidence.is_empty() || !settings.current.parameters.is_empty());
+    let all_steps = if has_timeout { series(settings, goals) } else { Vec::new() };
+    let mut steps = all_steps.clone();
+    steps.retain(|step| step.warnings().is_empty());
+
+    let suffices = |review: &Review| {
+        review.is_advisable(goals) && review.log_factor(goals).is_none_or(|one| one >= LOG_FACTOR)
+    };
+    if suffices(current) || (!has_timeout && current.is_advisable(goals)) {
+        return stay(reviewer, current, &steps);
+    }
+    if !has_timeout {
+        return Ok(Conclusion::NothingToSet);
+    }
+    // If no failure is ever detected, the cluster lacks something that no timeout gives it.
+    if matches!(current.breakdown, Some(Breakdown::Undetected(_, 1.0))) {
+        return Ok(Conclusion::OutOfReach { quick: None, tolerant: None });
+    }
+
+    let limits = raised_limits(settings, |fault| goals.length_to_survive(fault, Margin::Full));
+    if let Ok(raised) = settings.setting(&settings.with_followers(&limits))
+        && reviewer.survives(&raised, Effort::FULL, Margin::Full)?
+    {
+        let review = reviewer.review(&raised)?;
+        if suffices(&review) {
+            return Ok(Conclusion::Change(review));
+        }
+    }
+
+    let chosen = Trying { reviewer, steps: &steps }.choose()?;
+    let chosen = chosen.or(defaults.filter(|review| review.is_advisable(goals)).cloned());
+    if current.is_advisable(goals) {
+        // It only lacks the margin for a log, so another setting must have more of that.
+        let factor = chosen.as_ref().and_then(|review| review.log_factor(goals));
+        if factor <= current.log_factor(goals) {
+            return stay(reviewer, current, &steps);
+        }
+    }
+    if let Some(review) = chosen {
+        return Ok(Conclusion::Change(review));
+    }
+
+    if current.meets(goals) {
+        return Ok(Conclusion::Risky(current.clone()));
+    }
+    match (Trying { reviewer, steps: &all_steps }).choose()? {
+        Some(review) if review.is_advisable(goals) => Ok(Conclusion::Change(review)),
+        Some(review) => Ok(Conclusion::Risky(review)),
+        None => Trying { reviewer, steps: &steps }.nearest(),
+    }
+}
+
+fn stay(
+    reviewer: &mut Reviewer<'_, impl Steps>,
+    current: &Review,
+    steps: &[Setting],
+) -> Result<Conclusion, Error> {
+    let Reviewer { settings, goals, .. } = *reviewer;
+    if goals.longest_fault().is_none() || steps.is_empty() {
+        return Ok(Conclusion::Stay { more_tolerant: None });
+    }
+
+    // If the user's fault has a limit of its own, a longer timeout would not help.
+    let limits = raised_limits(settings, |fault| match current.longest_survived.get(&fault) {
+        Some(length) if goals.names_fault(fault) && length.is_finite() => {
+            Span::from_seconds(MORE_TOLERANT * length)
+        }
+        _ => Span::ZERO,
+    });
+    let setting = if limits.is_empty() {
+        let timeout = current.setting.longest_timeout();
+        let distance = |step: &Setting| (step.longest_timeout() - MORE_TOLERANT * timeout).abs();
+        let longer = steps.iter().filter(|step| step.longest_timeout() > timeout);
+        longer.min_by(|one, other| distance(one).total_cmp(&distance(other))).cloned()
+    } else {
+        settings.setting(&settings.with_followers(&limits)).ok()
+    };
+    Ok(Conclusion::Stay { more_tolerant: reviewer.review_if_any(setting.as_ref())? })
+}
+
+/// Tries steps in the simulator. The reviewer remembers all results, so no trial is repeated.
+struct Trying<'r, 'a, S> {
+    reviewer: &'r mut Reviewer<'a, S>,
+    steps: &'r [Setting],
+}
+
+impl<S: Steps> Trying<'_, '_, S> {
+    fn choose(mut self) -> Result<Option<Review>, Error> {
+        let goals = self.reviewer.goals;
+        let step = choice::choose(&mut self, goals)?;
+        self.reviewer.review_if_any(step.map(|step| &self.steps[step]))
+    }
+
+    /// The step that meets each goal alone, or else the end of the series on its side.
+    fn nearest(mut self) -> Result<Conclusion, Error> {
+        let goals = self.reviewer.goals;
+        let mut quick = None;
+        if let Some(limit) = goals.time_to_detect(Margin::None) {
+            let step = choice::most_tolerant_within(&mut self, limit)?;
+            quick = self.reviewer.review_if_any(self.steps.get(step.unwrap_or(0)))?;
+        }
+
+        let mut tolerant = None;
+        if goals.longest_fault().is_some() {
+            let step = choice::quickest_that_survives(&mut self, Margin::None)?;
+            let setting = step.map(|step| &self.steps[step]).or(self.steps.last());
+            tolerant = self.reviewer.review_if_any(setting)?;
+        }
+        Ok(Conclusion::OutOfReach { quick, tolerant })
+    }
+}
+
+impl<S: Steps> Candidates for Trying<'_, '_, S> {
+    fn timeouts(&self) -> Vec<f64> {
+        self.steps.iter().map(Setting::longest_timeout).collect()
+    }
+
+    fn detection_time(&mut self, step: usize, effort: Effort) -> Result<f64, Error> {
+        Ok(effort.decisive(self.reviewer.slowest_detection(&self.steps[step], effort)?))
+    }
+
+    fn survives(&mut self, step: usize, effort: Effort, margin: Margin) -> Result<bool, Error> {
+        self.reviewer.survives(&self.steps[step], effort, margin)
+    }
 }

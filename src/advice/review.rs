@@ -1,35 +1,34 @@
-//! Reviews a setting: fills in its table of faults, and compares that table with the goals.
+//! Reviews a setting: fills in its row of the table, and compares that row with the goals.
 //!
 //! A *cell* of the table is one result of many trials, such as "a dead machine is detected within
 //! 12 s" or "a pause of 8 s does no harm". Cells are expensive, so the [`Reviewer`] only simulates
-//! those that are asked for, and none twice. The search in `recommendation` asks for single cells
+//! those that are asked for, and none twice. `recommendation` asks for single cells
 //! while it tries settings, and for a whole [`Review`] of each setting that the answer may show.
 
 use std::any::Any;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hbsim_base::error::Error;
 use hbsim_base::statistics::Bounds;
 use hbsim_base::units::Span;
-use hbsim_sim::scenario::Scenario;
+use hbsim_sim::scenario::{RecordedHarm, Scenario};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::goals::{GoalKind, Goals, SurvivalGoal};
-use super::lines;
+use super::evidence::recorded_limit;
+use super::goals::{Goals, Margin, SurvivalGoal};
 use super::node_fault::NodeFault;
-use super::stalls;
 use super::trials::detection::{self, Detection};
 use super::trials::survival::{self, KnownLengths};
 use super::trials::takeover::{self, Takeover};
-use super::trials::{Baseline, Effort, Trials};
+use super::trials::{Baseline, Effort, Trials, logs};
 use crate::analysis::settings::{Setting, Settings};
 use crate::analysis::workers::Workers;
 
 /// Crashes must always be detected. Other faults, such as a stall, can go unnoticed by design.
 const CRASHES: [NodeFault; 2] = [NodeFault::DeadMachine, NodeFault::Kill];
 
-/// A setting with its table. Times are in seconds.
+/// A setting with its figures. Times are in seconds.
 #[derive(Clone, Debug)]
 pub(crate) struct Review {
     pub setting: Setting,
@@ -38,86 +37,68 @@ pub(crate) struct Review {
     pub breakdown: Option<Breakdown>,
     /// The time that is compared with the goal; see [`Reviewer::slowest_detection`].
     pub detection: Bounds,
-    /// The detection time of each fault whose row was asked for.
     pub detection_by_fault: BTreeMap<NodeFault, Detection>,
     /// Up to which length each fault does no harm; infinite if no length did harm.
     pub longest_survived: BTreeMap<NodeFault, f64>,
+    /// The records of the real system that have shortened such a length.
+    pub overruled_by: BTreeMap<NodeFault, RecordedHarm>,
+    /// Also true without logs.
+    pub survives_logs: bool,
     pub takeover: Option<Takeover>,
-    /// Whether a takeover evicts clearly more nodes than with the current setting.
-    pub has_riskier_takeover: bool,
 }
 
 impl Review {
-    /// Whether the cluster works at all with this setting: it has no [`Breakdown`].
-    pub(crate) fn cluster_works(&self) -> bool {
-        self.breakdown.is_none()
-    }
-
     pub(super) fn has_same_setting_as(&self, other: &Review) -> bool {
-        self.setting.assignments == other.setting.assignments
+        let [own, other] = [self, other].map(|one| BTreeSet::from_iter(&one.setting.assignments));
+        own == other
     }
 
-    /// Whether something speaks against it, whatever the goals are.
-    pub(super) fn is_inadvisable(&self) -> bool {
-        self.has_riskier_takeover || !lines::warnings(&self.setting).is_empty()
+    pub(super) fn is_advisable(&self, goals: &Goals) -> bool {
+        self.meets(goals) && self.setting.warnings().is_empty()
     }
 
-    /// The length up to which all faults of a goal are survived. If a pause is survived up to 8 s
-    /// and an outage up to 6 s, that is 6 s for a goal about both.
-    pub(crate) fn longest_survived_for(&self, goal: SurvivalGoal) -> f64 {
-        goal.faults().iter().map(|fault| self.longest_survived[fault]).fold(f64::INFINITY, f64::min)
+    pub(super) fn meets(&self, goals: &Goals) -> bool {
+        self.is_fast_enough(goals) && self.survives(goals)
     }
 
-    /// Like [`Self::shortfall`], but for one of several goals for survival.
-    pub(crate) fn survival_shortfall(&self, goal: SurvivalGoal) -> f64 {
-        goal.length.seconds() / self.longest_survived_for(goal)
+    pub(super) fn is_fast_enough(&self, goals: &Goals) -> bool {
+        goals.time_to_detect(Margin::None).is_none_or(|limit| self.detection.high <= limit)
     }
 
-    /// The factor by which it misses a goal; `None` without that goal. Up to 1, the goal is met.
-    pub(crate) fn shortfall(&self, kind: GoalKind, goals: &Goals) -> Option<f64> {
-        let factor = match kind {
-            GoalKind::Detection => self.detection.high / goals.detection?.limit.seconds(),
-            GoalKind::Survival => {
-                goals.to_survive().map(|goal| self.survival_shortfall(goal)).reduce(f64::max)?
-            }
-            GoalKind::Messages => goals.messages?.shortfall(self.baseline.messages_per_s),
-        };
-        Some(if self.cluster_works() { factor } else { f64::INFINITY })
+    pub(super) fn survives(&self, goals: &Goals) -> bool {
+        self.breakdown.is_none()
+            && self.survives_logs
+            && self.survival_factors(goals.to_survive()).all(|(_, factor)| factor >= 1.0)
     }
 
-    /// The share by which it beats the goal for detection or that for survival, whichever is less.
-    /// `None` without these goals.
-    pub(super) fn smallest_margin(&self, goals: &Goals) -> Option<f64> {
-        // Detected in 24 s with a goal of 30 s: the shortfall is 24/30, and the margin 20 %.
-        let detection = self.shortfall(GoalKind::Detection, goals).map(|factor| 1.0 - factor);
-        // Survives 12 s with a goal of 10 s: the shortfall is 10/12, and the margin 20 %.
-        let survival = self.shortfall(GoalKind::Survival, goals).map(|factor| 1.0 / factor - 1.0);
-        detection.into_iter().chain(survival).reduce(f64::min)
+    /// Whether it beats the goals that the user has given by their margin.
+    pub(super) fn has_margin(&self, goals: &Goals) -> bool {
+        // Single precision hides rounding errors, which could make 20 % seem less than 20 %.
+        let is_enough = |(_, factor)| factor as f32 >= (1.0 + goals.margin) as f32;
+        goals.time_to_detect(Margin::Full).is_none_or(|limit| self.detection.high <= limit)
+            && self.survival_factors(goals.survival.into_iter()).all(is_enough)
     }
 
-    /// Whether this setting improves on a goal that `other` misses, and misses no goal by more.
-    pub(super) fn is_nearer_than(&self, other: &Review, goals: &Goals) -> bool {
-        let mut is_nearer = false;
-        for kind in GoalKind::ALL {
-            if let Some(new) = self.shortfall(kind, goals)
-                && let Some(old) = other.shortfall(kind, goals)
-            {
-                let is_no_worse = new <= old.max(1.0);
-                if !is_no_worse {
-                    return false;
-                }
-                is_nearer |= old > 1.0 && new < old;
+    /// How many times the longest fault in the logs it survives; `None` without logs.
+    pub(super) fn log_factor(&self, goals: &Goals) -> Option<f64> {
+        self.survival_factors(goals.logged.iter().copied())
+            .map(|(_, factor)| factor)
+            .reduce(f64::min)
+    }
+
+    /// For each fault of these goals, the survived length as a multiple of the required one.
+    pub(super) fn survival_factors(
+        &self,
+        goals: impl Iterator<Item = SurvivalGoal>,
+    ) -> impl Iterator<Item = (NodeFault, f64)> {
+        let mut factors = Vec::new();
+        for goal in goals {
+            for fault in goal.faults() {
+                let survived = self.longest_survived.get(&fault).copied().unwrap_or_default();
+                factors.push((fault, survived / goal.length.seconds()));
             }
         }
-        is_nearer
-    }
-
-    /// The goals that it is not shown to meet.
-    pub(crate) fn misses(&self, goals: &Goals) -> Vec<GoalKind> {
-        GoalKind::ALL
-            .into_iter()
-            .filter(|kind| self.shortfall(*kind, goals).is_some_and(|factor| factor > 1.0))
-            .collect()
+        factors.into_iter()
     }
 }
 
@@ -156,6 +137,8 @@ enum Cell {
     IsHarmlessUpTo(NodeFault, Span),
     /// An `f64`, in seconds.
     LongestSurvived(NodeFault),
+    /// A `bool`.
+    SurvivesLogs,
     /// An `Option<Takeover>`.
     Takeover,
 }
@@ -166,7 +149,7 @@ pub(crate) struct Reviewer<'a, S> {
     pub goals: &'a Goals,
     steps: &'a mut S,
     /// A setting is identified by its assignments. [`Cell`] lists the types of the values.
-    cells: BTreeMap<(Vec<String>, Effort, Cell), Box<dyn Any>>,
+    cells: BTreeMap<(BTreeSet<String>, Effort, Cell), Box<dyn Any>>,
 }
 
 impl<'a, S: Steps> Reviewer<'a, S> {
@@ -174,13 +157,15 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         Reviewer { settings, goals, steps, cells: BTreeMap::new() }
     }
 
-    /// Fills in the cells that the goals need, and also the rows of the faults in `extra_rows`.
-    pub(super) fn review(
+    pub(super) fn review_if_any(
         &mut self,
-        setting: &Setting,
-        extra_rows: &[NodeFault],
-    ) -> Result<Review, Error> {
-        let goals = self.goals;
+        setting: Option<&Setting>,
+    ) -> Result<Option<Review>, Error> {
+        setting.map(|setting| self.review(setting)).transpose()
+    }
+
+    pub(super) fn review(&mut self, setting: &Setting) -> Result<Review, Error> {
+        let scenario = &setting.scenario_without_conditions;
         let effort = Effort::FULL;
         let mut review = Review {
             setting: setting.clone(),
@@ -189,35 +174,39 @@ impl<'a, S: Steps> Reviewer<'a, S> {
             detection: self.slowest_detection(setting, effort)?,
             detection_by_fault: BTreeMap::new(),
             longest_survived: BTreeMap::new(),
-            takeover: self.takeover(setting)?,
-            has_riskier_takeover: self.has_riskier_takeover(setting)?,
+            overruled_by: BTreeMap::new(),
+            survives_logs: self.survives_logs(setting, effort)?,
+            takeover: self
+                .cell(setting, effort, Cell::Takeover, |trials| takeover::measure(&trials))?,
         };
 
-        for fault in NodeFault::ALL {
-            if fault.unsimulated_in(&self.settings.current).is_some() {
-                continue;
-            }
-            if extra_rows.contains(&fault) && fault.needs_detection() {
+        let hang = NodeFault::Stall.own_limit_in(scenario).map(|_| NodeFault::Stall);
+        for fault in CRASHES.into_iter().chain([NodeFault::Pause]).chain(hang) {
+            if fault.unsimulated_in(scenario).is_none() {
                 review.detection_by_fault.insert(fault, self.detection(setting, effort, fault)?);
             }
-            let required_length = goals.length_of(fault);
-            if !required_length.is_zero() || (extra_rows.contains(&fault) && fault.is_survivable())
-            {
-                review
-                    .longest_survived
-                    .insert(fault, self.longest_survived(setting, fault, required_length)?);
+        }
+
+        for fault in NodeFault::SURVIVABLE {
+            let cannot_occur = fault == NodeFault::Start && scenario.restart_policy().is_none();
+            if cannot_occur || fault.unsimulated_in(scenario).is_some() {
+                continue;
             }
+            let tried = self.goals.tried_as(fault);
+            let mut length = self.longest_survived(setting, tried)?;
+            if let Some((limit, harm)) = recorded_limit(scenario, tried)
+                && limit < length
+            {
+                length = limit;
+                review.overruled_by.insert(tried, harm);
+            }
+            review.longest_survived.insert(fault, length);
         }
         Ok(review)
     }
 
-    /// The longest harmless length of a fault. `required_length` is zero if no goal is about it.
-    fn longest_survived(
-        &mut self,
-        setting: &Setting,
-        fault: NodeFault,
-        required_length: Span,
-    ) -> Result<f64, Error> {
+    /// The longest harmless length of a fault in the model.
+    fn longest_survived(&mut self, setting: &Setting, fault: NodeFault) -> Result<f64, Error> {
         // In a cluster that is down already, a fault finds nothing to harm.
         if breakdown_without_faults(self.baseline(setting)?).is_some() {
             return Ok(0.0);
@@ -226,14 +215,13 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         // Trials are random, so new ones could contradict those that have judged the goal. To rule
         // that out, begin with these: the goal with its margin, and if that does harm, without it.
         let mut known = KnownLengths::default();
-        if !required_length.is_zero() {
-            for length in [required_length.scaled(1.0 + self.goals.margin), required_length] {
-                if self.is_harmless_up_to(setting, Effort::FULL, fault, length)? {
-                    known.harmless = length.seconds();
-                    break;
-                }
-                known.harmful = Some(length.seconds());
+        for margin in [Margin::Full, Margin::ExceptForLogs, Margin::None] {
+            let length = self.goals.length_to_survive(fault, margin);
+            if length.is_zero() || self.is_harmless_up_to(setting, Effort::FULL, fault, length)? {
+                known.harmless = length.seconds();
+                break;
             }
+            known.harmful = Some(length.seconds());
         }
         self.cell(setting, Effort::FULL, Cell::LongestSurvived(fault), |trials| {
             survival::longest_survived(&trials, fault, known)
@@ -241,11 +229,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
     }
 
     /// Why the cluster does not work at all with a setting; `None` if it works.
-    pub(crate) fn breakdown(
-        &mut self,
-        setting: &Setting,
-        effort: Effort,
-    ) -> Result<Option<Breakdown>, Error> {
+    fn breakdown(&mut self, setting: &Setting, effort: Effort) -> Result<Option<Breakdown>, Error> {
         if let Some(breakdown) = breakdown_without_faults(self.baseline(setting)?) {
             return Ok(Some(breakdown));
         }
@@ -255,7 +239,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
                 return Ok(Some(Breakdown::Undetected(fault, undetected)));
             }
         }
-        if !self.can_start(setting, effort)? {
+        if !self.is_harmless_up_to(setting, effort, NodeFault::Start, self.goals.startup)? {
             return Ok(Some(Breakdown::RestartLoop));
         }
         Ok(None)
@@ -287,48 +271,37 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         Ok(times.into_iter().reduce(Bounds::max).expect("crashes count"))
     }
 
-    /// Whether a setting survives the faults of the goals, lengthened by `margin`, stays within
-    /// the limit for messages, and lets nodes start and stay up. A search checks these together,
-    /// because all of them call for longer timeouts or intervals. Only the goal for the detection
-    /// time calls for shorter ones.
-    pub(super) fn meets_goals_except_detection(
+    /// Whether the cluster works with a setting, and survives the faults of the goals and the logs.
+    pub(super) fn survives(
         &mut self,
         setting: &Setting,
         effort: Effort,
-        margin: f64,
+        margin: Margin,
     ) -> Result<bool, Error> {
-        for goal in self.goals.to_survive() {
-            let length = goal.length.scaled(1.0 + margin);
-            for fault in goal.faults() {
-                if !self.is_harmless_up_to(setting, effort, fault, length)? {
-                    return Ok(false);
-                }
+        for fault in NodeFault::SURVIVABLE.map(|fault| self.goals.tried_as(fault)) {
+            let length = self.goals.length_to_survive(fault, margin);
+            if length.is_zero() {
+                continue;
+            }
+            let recorded = recorded_limit(&setting.scenario_without_conditions, fault);
+            if recorded.is_some_and(|(limit, _)| limit < length.seconds())
+                || !self.is_harmless_up_to(setting, effort, fault, length)?
+            {
+                return Ok(false);
             }
         }
-
-        let baseline = self.baseline(setting)?;
-        let sends_too_much =
-            self.goals.messages.is_some_and(|goal| goal.shortfall(baseline.messages_per_s) > 1.0);
-        Ok(!sends_too_much
-            && breakdown_without_faults(baseline).is_none()
-            && self.can_start(setting, effort)?)
+        Ok(self.survives_logs(setting, effort)? && self.breakdown(setting, effort)?.is_none())
     }
 
-    pub(super) fn has_riskier_takeover(&mut self, setting: &Setting) -> Result<bool, Error> {
-        let Some(new) = self.takeover(setting)? else { return Ok(false) };
-        let old = self.takeover(&self.settings.unchanged()?)?;
-        Ok(old.is_some_and(|old| new.is_clearly_worse_than(old)))
-    }
-
-    fn takeover(&mut self, setting: &Setting) -> Result<Option<Takeover>, Error> {
-        self.cell(setting, Effort::FULL, Cell::Takeover, |trials| takeover::measure(&trials))
+    fn survives_logs(&mut self, setting: &Setting, effort: Effort) -> Result<bool, Error> {
+        self.cell(setting, effort, Cell::SurvivesLogs, |trials| logs::are_harmless(&trials))
     }
 
     fn baseline(&mut self, setting: &Setting) -> Result<Baseline, Error> {
         self.cell(setting, Effort::FULL, Cell::Baseline, |trials| trials.baseline())
     }
 
-    pub(crate) fn detection(
+    fn detection(
         &mut self,
         setting: &Setting,
         effort: Effort,
@@ -341,12 +314,6 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         self.cell(setting, effort, Cell::Detection(fault), |trials| {
             detection::measure(trials, fault, goal.detected_by, goal.statistic, &thresholds)
         })
-    }
-
-    /// Whether a restarted node can finish its start before it is killed again.
-    fn can_start(&mut self, setting: &Setting, effort: Effort) -> Result<bool, Error> {
-        let startup = setting.scenario_without_conditions.members.startup;
-        self.is_harmless_up_to(setting, effort, NodeFault::Start, startup)
     }
 
     fn is_harmless_up_to(
@@ -372,17 +339,12 @@ impl<'a, S: Steps> Reviewer<'a, S> {
     where
         T: Copy + Serialize + DeserializeOwned + 'static,
     {
-        let key = (setting.assignments.clone(), effort, cell);
+        let key = (BTreeSet::from_iter(setting.assignments.clone()), effort, cell);
         if let Some(value) = self.cells.get(&key).and_then(|value| value.downcast_ref::<T>()) {
             return Ok(*value);
         }
 
-        let scenario = match cell {
-            Cell::IsHarmlessUpTo(fault, _) | Cell::LongestSurvived(fault) => {
-                stalls::worse_case(self.settings, setting, fault)?
-            }
-            _ => self.settings.scenario_with(&setting.assignments)?,
-        };
+        let scenario = self.settings.scenario_with(&setting.assignments)?;
         let result = self
             .steps
             .step(&scenario, |workers| simulate(Trials::new(&scenario, effort, workers)))?;

@@ -6,6 +6,7 @@
 //! - [`Trials::baseline`] injects no fault.
 //! - [`detection`] injects a fault that lasts, and measures the time until the verdict.
 //! - [`survival`] injects faults that end, and looks for [`harm`], such as a false positive.
+//! - [`logs`] injects all faults of a log.
 //! - [`takeover`] cuts off a monitor until it is replaced.
 //!
 //! Members that hardly affect each other get their faults in the same [`run`]. So one run can hold
@@ -17,6 +18,7 @@
 
 pub(super) mod detection;
 mod harm;
+pub(super) mod logs;
 mod run;
 mod series;
 pub(super) mod survival;

@@ -56,6 +56,18 @@ pub(crate) fn first_large_enough(
     Ok(remaining.start)
 }
 
+/// The same for a test without a number, by bisection.
+pub(crate) fn position_of_first(
+    values: &[f64],
+    mut is_enough: impl FnMut(usize) -> Result<bool, Error>,
+) -> Result<usize, Error> {
+    let first_guess = 0.0;
+    first_large_enough(values, first_guess, |position| {
+        // An infinite excess gives the search nothing to aim at.
+        Ok(if is_enough(position)? { f64::INFINITY } else { f64::NEG_INFINITY })
+    })
+}
+
 /// The position of the value that is nearest to a guess. The values must ascend.
 fn nearest(values: &[f64], guess: f64) -> usize {
     values.windows(2).take_while(|pair| pair[0].midpoint(pair[1]) < guess).count()

@@ -3,15 +3,9 @@
 //!
 //! `why` and `tune` both vary a timeout in this way.
 //!
-//! - [`Settings`] is the space of a search. It has the axes, and makes lines and their settings.
-//! - An [`Axis`] has the values to try for one key, such as all timeouts.
-//! - A [`Line`] varies one axis, while the interval and any other changes stay fixed.
-//! - A [`Setting`] is the candidate at one value of a line: the changes for `--set`, and the
-//!   resulting scenario.
-//!
-//! For example, take the axis `detector.timeout` with the values 2, 3 and 4, and a line along it
-//! with an interval of 0.5. Its setting at 3 has the assignments `topology.interval=0.5s` and
-//! `detector.timeout=3s`. Intervals and other durations are in seconds.
+//! - An [`Axis`] has the values to try for one key, such as all timeouts. Durations are in seconds.
+//! - A [`Change`] gives a key one of these values.
+//! - [`Settings`] has the user's scenario, and applies changes to it. The result is a [`Setting`].
 //!
 //! A *parameter* is a key of a real system under that system's name, such as Kafka's
 //! `session.timeout.ms`. hbsim's *own keys*, such as `detector.timeout`, are derived from it.
@@ -23,47 +17,26 @@ use std::f64::consts::SQRT_2;
 use hbsim_base::config::formula::{FormulaValue, PathLookup};
 use hbsim_base::config::{Document, InputFiles, parse_path};
 use hbsim_base::error::Error;
-use hbsim_base::units::{Span, precise_number};
-use hbsim_sim::scenario::{ParameterRole, Scenario};
+use hbsim_base::units::{Span, round_with};
+use hbsim_sim::model::{DetectorKind, rounded_up};
+use hbsim_sim::scenario::{OtherTimeout, ParameterRole, Scenario};
 use hbsim_sim::theory::is_overloaded;
 
-use crate::analysis::search::first_large_enough;
-use axis::Axis;
+use crate::analysis::search::position_of_first;
+use axis::{Axis, Change, is_round};
 
-pub(crate) const INTERVAL: &str = "topology.interval";
+const INTERVAL: &str = "topology.interval";
 
 /// The space of a search: a scenario, and the values that its interval and timeout may take.
-#[derive(Clone)]
 pub(crate) struct Settings {
     /// The scenario as it is.
     pub current: Scenario,
-    /// Whether lines also have the settings that hbsim or the vendor warns against.
-    pub allows_warnings: bool,
-    pub document: Document,
+    document: Document,
     /// The document without its conditions, whose logs take long to read.
     without_conditions: Document,
     files: InputFiles,
     pub intervals: Axis,
     pub timeouts: Axis,
-    /// The keys and parameters that must not change.
-    pub kept: Vec<String>,
-}
-
-/// Settings that differ in one value.
-#[derive(Clone)]
-pub(crate) struct Line {
-    pub axis: Axis,
-    /// In seconds; `None` keeps the current interval.
-    pub interval: Option<f64>,
-    /// Further changes that all settings of the line have.
-    pub fixed: Vec<String>,
-}
-
-impl Line {
-    /// A line without an axis. Its only setting consists of the `fixed` changes.
-    pub(crate) fn only(fixed: Vec<String>) -> Line {
-        Line { axis: Axis::default(), interval: None, fixed }
-    }
 }
 
 /// One candidate of a search: the scenario with another interval, timeout or other value.
@@ -73,11 +46,6 @@ pub(crate) struct Setting {
     pub assignments: Vec<String>,
     /// For reading its values. [`Settings::scenario_with`] gives the scenario to simulate.
     pub scenario_without_conditions: Scenario,
-    /// Its value on the axis of its line, by which a search aims. Zero on a fixed axis, whose line
-    /// has no other setting.
-    pub value: f64,
-    /// Whether people would choose that number.
-    pub is_round: bool,
 }
 
 impl Setting {
@@ -106,9 +74,19 @@ impl Setting {
         waits(self) > waits(other)
     }
 
+    /// Whether a change has taken effect. A system may round a parameter, or a key may overrule it.
+    pub(crate) fn has(&self, change: &Change) -> bool {
+        change.holds_in(&self.scenario_without_conditions) != Some(false)
+    }
+
+    /// What is known to be wrong with it, as parts of a sentence.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        [self.scenario_without_conditions.traps(), self.timing_problems()].concat()
+    }
+
     /// Why the setting cannot work. Overload is calculated instead of simulated, because the queue
     /// of an overloaded monitor may take longer to fill than any trial lasts.
-    pub(crate) fn timing_problems(&self) -> Vec<String> {
+    fn timing_problems(&self) -> Vec<String> {
         let mut problems = self.scenario_without_conditions.timeout_warnings();
         if is_overloaded(&self.scenario_without_conditions) {
             problems.push("there are more heartbeats than the monitor can process".to_owned());
@@ -136,16 +114,7 @@ impl Settings {
 
         let mut without_conditions = document.clone();
         without_conditions.remove("conditions");
-        Ok(Settings {
-            current,
-            allows_warnings: false,
-            document,
-            without_conditions,
-            files,
-            intervals,
-            timeouts,
-            kept: Vec::new(),
-        })
+        Ok(Settings { current, document, without_conditions, files, intervals, timeouts })
     }
 
     /// Takes note that a key was set directly. If it overrules a parameter of the real system, the
@@ -167,26 +136,6 @@ impl Settings {
         }
     }
 
-    pub(crate) fn is_kept(&self, key: &str) -> bool {
-        self.kept.iter().any(|kept| kept == key)
-    }
-
-    /// Whether the user has listed the values to try.
-    pub(crate) fn has_values_from_user(&self) -> bool {
-        self.intervals.is_from_user || self.timeouts.is_from_user
-    }
-
-    pub(crate) fn timeout_line(&self, interval: Option<f64>, fixed: &[String]) -> Line {
-        Line { axis: self.timeouts.clone(), interval, fixed: fixed.to_vec() }
-    }
-
-    /// A line for each other value that may change. With `--over`, there are none.
-    pub(crate) fn other_lines(&self, fixed: &[String]) -> Vec<Line> {
-        let mut axes = self.other_axes();
-        axes.retain(|axis| !self.is_kept(&axis.key) && !self.has_values_from_user());
-        axes.into_iter().map(|axis| Line { axis, ..Line::only(fixed.to_vec()) }).collect()
-    }
-
     /// The numbers that can vary besides the interval and the timeout.
     pub(crate) fn other_axes(&self) -> Vec<Axis> {
         if self.current.parameters.is_empty() {
@@ -205,157 +154,86 @@ impl Settings {
             .collect()
     }
 
-    /// The settings of a line that can be deployed, in ascending order. They reach well beyond a
-    /// time of `needed` seconds.
-    pub(crate) fn along(&self, line: &Line, needed: f64) -> Vec<Setting> {
-        /// A line ends at this multiple of the current timeout, or of `USUAL_FAULT_S` if longer.
+    /// The round values of an axis that can work, in ascending order. They reach well beyond a time
+    /// of `needed` seconds.
+    pub(crate) fn along(&self, axis: &Axis, needed: f64) -> Vec<(Change, Setting)> {
+        /// They end at this multiple of the current timeout, or of `USUAL_FAULT_S` if longer.
         const LARGEST_FACTOR: f64 = 32.0;
         /// The seconds that the usual faults of a machine last.
         const USUAL_FAULT_S: f64 = 4.0;
-        /// A line reaches at least this multiple of `needed`: about 5.7.
+        /// They reach at least this multiple of `needed`: about 5.7.
         const FACTOR_BEYOND_NEEDED: f64 = 4.0 * SQRT_2;
-
-        let mut values = Vec::from_iter(line.axis.worth_trying().map(Some));
-        if line.axis.is_fixed() {
-            // Such a line has a single setting, with only its interval and its fixed changes.
-            values.push(None);
-        }
 
         let current = self.current.time_scale();
         let usual_limit = LARGEST_FACTOR * current.longest_timeout.max(USUAL_FAULT_S);
         let limit = usual_limit.max(FACTOR_BEYOND_NEEDED * needed);
 
         let mut settings = Vec::new();
-        for value in values {
-            let Ok(setting) = self.setting(line, value) else { continue };
+        for &value in axis.values.iter().filter(|value| is_round(**value)) {
+            let Ok(setting) = self.setting(&self.with_followers(&[axis.at(value)])) else {
+                continue;
+            };
 
-            // The line ends when the value itself, the timeout or the added recovery gets too long.
+            // Stop when the value itself, the timeout or the added recovery gets too long.
             let new = setting.scenario_without_conditions.time_scale();
-            let seconds = if line.axis.unit.is_some() { setting.value } else { 0.0 };
-            let longest = seconds.max(new.longest_timeout).max(new.recovery - current.recovery);
-            if longest > limit && !line.axis.is_from_user {
+            let seconds = if axis.unit.is_some() { value } else { 0.0 };
+            if seconds.max(new.longest_timeout).max(new.recovery - current.recovery) > limit {
                 break;
             }
-
-            // The single setting on a fixed axis only counts if it changes something else.
-            let changes_nothing = value.is_none() && setting.is_current();
-            if !changes_nothing
-                && self.is_usable(&setting)
-                && self.took_effect(&setting, line, value)
-            {
-                settings.push(setting);
+            if setting.has(&axis.at(value)) && setting.timing_problems().is_empty() {
+                settings.push((axis.at(value), setting));
             }
         }
         settings
     }
 
-    /// Whether the setting can work, and changes nothing that the user wants to keep.
-    fn is_usable(&self, setting: &Setting) -> bool {
-        /// Real processes reply more slowly than networks. So a probe keeps its timeout, or gets at
-        /// least this share of the interval.
-        const SHARE_TO_REPLY: f64 = 0.25;
-
-        let scenario = &setting.scenario_without_conditions;
-        let old = self.current.heartbeat_timing();
-        let new = scenario.heartbeat_timing();
-        let can_reply = old.probe_timeout.is_none_or(|old_timeout| {
-            let shortest = old_timeout.min(new.interval.scaled(SHARE_TO_REPLY));
-            new.probe_timeout.is_some_and(|timeout| timeout >= shortest)
-        });
-
-        // A system can derive a kept value from one that varies.
-        let changes_kept = new.interval != old.interval && self.is_kept(INTERVAL)
-            || scenario.parameters_unlike(&self.current).any(|(one, _)| self.is_kept(&one.name));
-
-        // A *trap* is a warning about certain values. It only counts if it is about a key that this
-        // setting changes.
-        let keys = Vec::from_iter(setting.assignments.iter().map(|set| key_of(set)));
-        can_reply
-            && !changes_kept
-            && setting.timing_problems().is_empty()
-            && (self.allows_warnings || !scenario.has_trap_about(&keys))
-    }
-
-    /// Whether the setting really has the values that were asked for. A system may round a
-    /// parameter, or another key may overrule it.
-    fn took_effect(&self, setting: &Setting, line: &Line, value: Option<f64>) -> bool {
-        self.changed_keys(line, value).into_iter().all(|(name, value)| {
-            let parameter =
-                setting.scenario_without_conditions.parameters.iter().find(|one| one.name == name);
-            // The low precision ignores errors of floating-point arithmetic.
-            parameter.and_then(|one| one.value).is_none_or(|actual| actual as f32 == value as f32)
-        })
-    }
-
-    /// The keys that a setting changes, with their new values as the real system counts them. For
-    /// example, 45 s become `("session.timeout.ms", 45000)`.
-    fn changed_keys<'a>(&'a self, line: &'a Line, value: Option<f64>) -> Vec<(&'a str, f64)> {
-        let mut changes = Vec::new();
-        if let Some(interval) = line.interval {
-            changes.push((&*self.intervals.key, self.intervals.in_own_unit(interval)));
+    /// Adds the values that must change with others, such as the deadline for renewing a lease.
+    pub(crate) fn with_followers(&self, changes: &[Change]) -> Vec<Change> {
+        let mut all = changes.to_vec();
+        let changed = Vec::from_iter(changes.iter().map(|one| (&*one.key, one.in_own_unit())));
+        for (parameter, number) in self.current.following_parameters(&changed) {
+            all.push(Change::of_parameter(parameter, number));
         }
-        if let Some(value) = value {
-            changes.push((&*line.axis.key, line.axis.in_own_unit(value)));
+
+        // Without a formula for it, that deadline keeps its share of the lease.
+        let renewal =
+            self.current.other_deadlines().find(|(key, _)| *key == OtherTimeout::Renewal.key());
+        if let Some((key, deadline)) = renewal
+            && let Some(lease) =
+                changes.iter().rfind(|one| one.key == self.current.timeout_key().path)
+            && self.current.has_plain_timeout()
+        {
+            let share = deadline.seconds() / stated_timeout(&self.current).seconds();
+            all.push(Axis::of_durations(key, None).at(round_with(
+                share * lease.value,
+                2,
+                f64::floor,
+            )));
         }
-        changes
+        all
     }
 
-    /// The current scenario as a setting without assignments.
-    pub(crate) fn unchanged(&self) -> Result<Setting, Error> {
-        self.setting(&Line::only(Vec::new()), None)
-    }
+    /// The current scenario with changes. If several have the same key, the last one counts.
+    pub(crate) fn setting(&self, changes: &[Change]) -> Result<Setting, Error> {
+        let interval = changes.iter().rfind(|one| one.key == self.intervals.key);
+        let interval = interval.map(|one| Span::from_seconds(one.value));
 
-    /// The setting at a value of the line's axis. With `None`, the key of that axis stays as it is.
-    fn setting(&self, line: &Line, value: Option<f64>) -> Result<Setting, Error> {
-        // The current value needs no assignment, unless the interval changes, because a timeout
-        // can depend on the interval.
-        let is_current_value = line.interval.is_none() && value == line.axis.current;
-        let assignments = self.assignments(line, if is_current_value { None } else { value });
-        Ok(Setting {
-            scenario_without_conditions: self.read(&self.without_conditions, &assignments)?,
-            assignments,
-            value: value.unwrap_or(0.0),
-            is_round: value.is_none_or(|value| line.axis.is_round(value)),
-        })
-    }
-
-    /// The arguments of `--set` for one value of a line.
-    fn assignments(&self, line: &Line, value: Option<f64>) -> Vec<String> {
         let mut assignments = Vec::new();
-        if let Some(interval) = line.interval {
-            assignments.push(self.intervals.assignment(interval));
-        }
-
-        // Some timeouts consist of several keys. With an interval of 1 s, for example, a detector
-        // that counts misses gets a timeout of 3.5 s as 3 misses and a margin of 500 ms.
-        if let Some(value) = value {
-            let Axis { key, is_from_user, .. } = &line.axis;
-            let timeout = Span::from_seconds(value);
-            let interval = line.interval.map(Span::from_seconds);
-            // If the user has chosen `--over detector.margin=…`, only the margin is meant.
-            match self.current.keys_of_timeout(key, timeout, interval, *is_from_user) {
+        for (position, change) in changes.iter().enumerate() {
+            let is_replaced = changes[position + 1..].iter().any(|later| later.key == change.key);
+            if is_replaced || change.holds_in(&self.current) == Some(true) {
+                continue;
+            }
+            // Some timeouts consist of several keys. With an interval of 1 s, for example, a detector
+            // that counts misses gets a timeout of 3.5 s as 3 misses and a margin of 500 ms.
+            let timeout = Span::from_seconds(change.value);
+            match self.current.keys_of_timeout(&change.key, timeout, interval) {
                 Some(keys) => assignments.extend(keys),
-                None => assignments.push(line.axis.assignment(value)),
+                None => assignments.push(change.assignment()),
             }
         }
-
-        // Some parameters must change with others, such as the deadline for renewing a lease.
-        let changed = self.changed_keys(line, value);
-        let mut further = Vec::new();
-        for (name, value) in self.current.following_parameters(&changed) {
-            further.push(format!("{name}={}", precise_number(value)));
-        }
-        further.extend_from_slice(&line.fixed);
-
-        // These further changes give way to an earlier assignment of their key, and to the user.
-        for assignment in further {
-            let key = key_of(&assignment);
-            let is_assigned = assignments.iter().any(|earlier| key_of(earlier) == key);
-            if !is_assigned && !self.is_kept(key) {
-                assignments.push(assignment);
-            }
-        }
-        assignments
+        let scenario_without_conditions = self.read(&self.without_conditions, &assignments)?;
+        Ok(Setting { assignments, scenario_without_conditions })
     }
 
     /// The smallest round increase of the timeout, or else of one other value, that `helps` against
@@ -365,15 +243,16 @@ impl Settings {
         silence: f64,
         helps: impl Fn(&Setting) -> bool,
     ) -> Result<Option<Setting>, Error> {
-        let current = self.unchanged()?;
+        let current = self.setting(&[])?;
 
         let mut found = Vec::new();
-        for line in [self.timeout_line(None, &[])].into_iter().chain(self.other_lines(&[])) {
-            let mut longer = self.along(&line, silence);
-            longer.retain(|one| one.is_round && one.waits_longer_than(&current));
-            let first = position_of_first(&longer, |one| Ok(helps(one)))?;
-            // If no value of this line helps, `first` is beyond its end.
-            found.extend(longer.into_iter().nth(first));
+        for axis in [self.timeouts.clone()].into_iter().chain(self.other_axes()) {
+            let mut longer = self.along(&axis, silence);
+            longer.retain(|(_, one)| one.waits_longer_than(&current));
+            let values = Vec::from_iter(longer.iter().map(|(change, _)| change.value));
+            let first = position_of_first(&values, |position| Ok(helps(&longer[position].1)))?;
+            // If no value of this axis helps, `first` is beyond its end.
+            found.extend(longer.into_iter().nth(first).map(|(_, setting)| setting));
         }
 
         // Prefer the setting that changes the fewest parameters.
@@ -396,22 +275,29 @@ impl Settings {
     }
 }
 
-/// The position of the first of these ascending settings that `is_enough`, found by bisection. If
-/// none is, the result is `line.len()`.
-pub(crate) fn position_of_first(
-    line: &[Setting],
-    mut is_enough: impl FnMut(&Setting) -> Result<bool, Error>,
-) -> Result<usize, Error> {
-    let values = Vec::from_iter(line.iter().map(|one| one.value));
-    let first_guess = 0.0;
-    first_large_enough(&values, first_guess, |position| {
-        // An infinite excess gives the search nothing to aim at, so it bisects.
-        Ok(if is_enough(&line[position])? { f64::INFINITY } else { f64::NEG_INFINITY })
-    })
+/// The time that users would call the timeout: what they have set, or else the silence until a
+/// suspicion. A parameter only counts if it makes up more than half of that silence.
+pub(crate) fn stated_timeout(scenario: &Scenario) -> Span {
+    let interval = scenario.heartbeat_timing().interval;
+    let confirmation = scenario.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
+    let key = scenario.timeout_key().path;
+    let silence = match (&scenario.detector.kind, key, value_of(scenario, key)) {
+        (_, "detector.timeout", Some((seconds, _))) => Span::from_seconds(seconds),
+        (DetectorKind::Misses(detector), "detector.margin", _) => {
+            interval.times(detector.misses.into()) + detector.margin
+        }
+        _ => rounded_up(Span::from_seconds(scenario.time_scale().timeout - confirmation.seconds())),
+    };
+
+    let parameter = scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
+    match parameter.and_then(|one| Some(one.unit?.scaled(one.value?))) {
+        Some(stated) if stated.times(2) > silence => stated,
+        _ => silence,
+    }
 }
 
 /// The axes of the interval and of the timeout, with hbsim's own keys instead of parameters.
-pub(crate) fn own_axes(scenario: &Scenario) -> [Axis; 2] {
+fn own_axes(scenario: &Scenario) -> [Axis; 2] {
     let key = scenario.timeout_key();
     let timeouts = match key.step {
         // Only the user knows which setting of the protocol is its timeout.
@@ -430,8 +316,4 @@ pub(crate) fn value_of(scenario: &Scenario, key: &str) -> Option<(f64, &'static 
         FormulaValue::Duration(nanos) => Some((nanos / 1e9, "s")),
         _ => None,
     }
-}
-
-fn key_of(assignment: &str) -> &str {
-    assignment.split_once('=').map_or(assignment, |(key, _)| key)
 }

@@ -18,7 +18,7 @@ pub(crate) const CHARTS_OF_RUN: [&str; 9] = [
 ];
 pub(crate) const CHARTS_OF_SETTINGS: [&str; 5] =
     ["false-positives", "detection", "messages", "busiest-node", "failed-requests"];
-pub(crate) const CHARTS_OF_TUNE: [&str; 2] = ["trade-off", "harm"];
+pub(crate) const CHARTS_OF_TUNE: [&str; 1] = ["trade-off"];
 
 /// An axis of numbers.
 pub(crate) fn number_axis(label: impl Into<String>) -> NumberAxis {

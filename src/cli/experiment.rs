@@ -227,7 +227,7 @@ impl OutputOptions {
     /// How much the final report needs.
     fn detail(&self) -> Detail {
         if !self.report.is_empty() {
-            Detail::Charts
+            Detail::Sections
         } else if self.format.is_data() {
             Detail::Data
         } else if self.all {

@@ -18,14 +18,13 @@ const COMMAND_GROUPS: [(&str, &[&str]); 4] = [
 
 /// The options that are not needed every day, by purpose. All others come first, under "Options".
 /// Options of one purpose are declared in several structs, so clap's attributes cannot order them.
-const OPTION_GROUPS: [(&str, &[&str]); 6] = [
+const OPTION_GROUPS: [(&str, &[&str]); 5] = [
     ("Network and pauses", &["conditions", "ping", "gc"]),
     ("Runs", &["replications", "seed"]),
     (
         "Details of the output",
         &["chart", "title", "all", "all_columns", "detections", "traffic", "replace", "quiet"],
     ),
-    ("Limits of the search", &["keep", "over"]),
     ("Events of one run", &["trace", "traced_run", "from", "until", "of", "among", "max_events"]),
     ("Large simulations", &["dry_run", "resume", "threads", "memory", "shard", "no_fast_path"]),
 ];

@@ -1,14 +1,12 @@
 //! `hbsim tune`: reviews an interval and a timeout, and recommends others.
 
 use clap::Args;
-use hbsim_base::config::Assignment;
 use hbsim_base::error::Error;
-use hbsim_sim::sweep::split_axes;
 
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::Status;
-use crate::commands::{DetectionGoal, Job, MessagesGoal, Request, Session, SurvivalGoal};
+use crate::commands::{DetectionGoal, Job, Request, Session, SurvivalGoal};
 
 // The answer of `tune` always has all columns.
 #[derive(Args)]
@@ -30,16 +28,6 @@ pub(super) struct TuneArguments {
     /// or 'start 45s'
     #[arg(long, value_name = "GOAL")]
     survive: Option<SurvivalGoal>,
-    /// How many messages the cluster may send: '< 100/s'
-    #[arg(long, value_name = "GOAL")]
-    messages: Option<MessagesGoal>,
-    /// Do not change this setting; --set only says what you have. Can be repeated
-    #[arg(long, value_name = "KEY", value_delimiter = ',')]
-    keep: Vec<String>,
-    /// Only try these intervals or timeouts: topology.interval=1s..5s, detector.misses=2,3,5; can
-    /// be repeated
-    #[arg(long, value_name = "KEY=VALUES")]
-    over: Vec<String>,
     #[command(flatten)]
     options: ExperimentOptions,
 }
@@ -55,12 +43,6 @@ pub(super) fn tune(arguments: &TuneArguments, session: &Session) -> Result<Statu
     }
 
     let scenario = arguments.scenario.read()?;
-    let mut over = Vec::new();
-    for choice in arguments.over.iter().flat_map(|text| split_axes(text)) {
-        over.push(Assignment::parse("--over", &choice)?);
-    }
-    let TuneArguments { detect, survive, messages, .. } = *arguments;
-    let keep = arguments.keep.clone();
-    let request = Request::Tune { scenario, detect, survive, messages, keep, over, curves: false };
+    let request = Request::Tune { scenario, detect: arguments.detect, survive: arguments.survive };
     arguments.options.execute(&Job::prepare(request, session)?, session)
 }

@@ -26,16 +26,9 @@ pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Ve
         Request::CompareTopologies { scenario: _, topologies } => {
             ("compare", vec![option("--topologies", [topologies.join(",")])])
         }
-        Request::Tune { scenario: _, detect, survive, messages, keep, over, curves: _ } => (
-            "tune",
-            vec![
-                option("--keep", keep),
-                option("--over", over),
-                option("--detect", detect),
-                option("--survive", survive),
-                option("--messages", messages),
-            ],
-        ),
+        Request::Tune { scenario: _, detect, survive } => {
+            ("tune", vec![option("--detect", detect), option("--survive", survive)])
+        }
         _ => return None,
     })
 }

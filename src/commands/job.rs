@@ -56,14 +56,9 @@ impl Job {
             Request::CompareTopologies { scenario, topologies } => {
                 Command::Topologies(TopologiesCommand::prepare(scenario, topologies)?)
             }
-            Request::Tune { scenario, detect, survive, messages, keep, over, curves } => {
-                let goals = Goals {
-                    detection: *detect,
-                    survival: *survive,
-                    messages: *messages,
-                    ..Goals::default()
-                };
-                Command::Tune(TuneCommand::prepare(scenario, goals, keep, over, *curves)?)
+            Request::Tune { scenario, detect, survive } => {
+                let goals = Goals { detection: *detect, survival: *survive, ..Goals::default() };
+                Command::Tune(TuneCommand::prepare(scenario, goals)?)
             }
             _ => {
                 return Err(Error::invalid(

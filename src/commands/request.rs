@@ -3,9 +3,7 @@
 use hbsim_base::config::{Assignment, InputFile};
 use serde::{Deserialize, Serialize};
 
-use super::{
-    ConditionsInput, DetectionGoal, FirstFailure, MessagesGoal, ScenarioInput, SurvivalGoal,
-};
+use super::{ConditionsInput, DetectionGoal, FirstFailure, ScenarioInput, SurvivalGoal};
 
 /// A question, with everything that its answer depends on. Most are the command of the same name.
 ///
@@ -109,10 +107,6 @@ pub enum Request {
     ///     scenario: ScenarioInput::built_in("kafka-consumer")?,
     ///     detect: Some("< 1m".parse()?),
     ///     survive: Some("pause 20s".parse()?),
-    ///     messages: None,
-    ///     keep: Vec::new(),
-    ///     over: Vec::new(),
-    ///     curves: false,
     /// })?;
     /// assert!(!report.missed_goal);
     /// # Ok::<(), Error>(())
@@ -124,17 +118,6 @@ pub enum Request {
         detect: Option<DetectionGoal>,
         /// A stall, pause or outage of one node that must cause no false positive.
         survive: Option<SurvivalGoal>,
-        /// How many messages the cluster may send.
-        messages: Option<MessagesGoal>,
-        /// The names of settings that must not change.
-        #[serde(default)]
-        keep: Vec<String>,
-        /// Only these intervals or timeouts are tried.
-        #[serde(default)]
-        over: Vec<Assignment>,
-        /// Whether to try other timeouts for the chart of the trade-off. The answer stays the same.
-        #[serde(default)]
-        curves: bool,
     },
     /// How did one wrong opinion come about, or how was one crash detected? By default, this is
     /// about the first wrong opinion, or else the first crash. Where the majority decides, the

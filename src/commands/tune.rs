@@ -12,10 +12,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::command_line::command_line;
-use super::{ConditionsInput, Detail, Request, ScenarioInput, Workspace};
+use super::{ConditionsInput, Request, ScenarioInput, Workspace};
 pub(super) use crate::advice::Goals;
-pub use crate::advice::{DetectionGoal, MessagesGoal, SurvivalGoal};
-use crate::advice::{FollowUpSweep, Question, Steps, harm_curves, other_timeouts};
+pub use crate::advice::{DetectionGoal, SurvivalGoal};
+use crate::advice::{FollowUpSweep, Question, Steps};
 use crate::analysis::workers::Workers;
 use crate::answers::write_scenario;
 
@@ -29,46 +29,33 @@ pub(super) struct TuneCommand {
     /// packet loss of the file. The follow-up sweep starts from it, so that it has them too.
     effective_input: ScenarioInput,
     question: Question,
-    /// Whether the request asks for the chart of the trade-off.
-    with_trade_off_chart: bool,
 }
 
 impl TuneCommand {
     /// Reads the scenario and checks the goals. It also fills `input.files` with the files that the
     /// scenario names, so that the stored request no longer needs the originals.
-    pub(super) fn prepare(
-        input: &mut ScenarioInput,
-        goals: Goals,
-        keep: &[String],
-        over: &[Assignment],
-        with_trade_off_chart: bool,
-    ) -> Result<TuneCommand, Error> {
+    pub(super) fn prepare(input: &mut ScenarioInput, goals: Goals) -> Result<TuneCommand, Error> {
         let mut effective_input = with_own_packet_loss(input)?;
         let users_scenario = effective_input.read()?;
         if !has_own_conditions(input, &users_scenario) {
             // Setting the key, unlike --in, keeps a latency that the scenario states itself.
             effective_input = effective_input.set("conditions", DEFAULT_CONDITIONS);
         }
-        input.files = users_scenario.files;
+        input.files.clone_from(&users_scenario.files);
 
         // The search compares keys by their full paths, such as `topology.interval` for `interval`.
         let document = effective_input.document()?;
         effective_input = effective_input.with_full_paths(&document);
 
         let files = effective_input.input_files();
-        let question = Question::new(document, files, &effective_input.set, goals, keep, over)?;
-        Ok(TuneCommand { effective_input, question, with_trade_off_chart })
+        let without_examples = removal_of_example_faults(&users_scenario);
+        let question =
+            Question::new(document, files, &effective_input.set, goals, without_examples)?;
+        Ok(TuneCommand { effective_input, question })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
-        let scenario = &self.question.settings.current;
-        let mut warnings = scenario.side_effects.clone();
-
-        // The answer has room for one such note. Of several, it only names the settings.
-        if scenario.notes_on_ignored_settings().count() > 1 {
-            warnings.extend(scenario.notes_on_ignored_settings());
-        }
-        warnings
+        self.question.settings.current.side_effects.clone()
     }
 
     pub(super) fn execute(
@@ -80,26 +67,7 @@ impl TuneCommand {
         let replications = self.effective_input.replications.unwrap_or(1);
         let mut steps = NumberedSteps { workspace, next_step: 0, replications };
         let sweep_command = |sweep| self.command_for(sweep);
-        let mut advice =
-            self.question.answer(&mut steps, NumberedSteps::plain_runs, sweep_command)?;
-
-        // The charts take longer than the review, so only a report that shows them gets them.
-        let chosen = &advice.tuning.chosen;
-        let has_all_charts = workspace.detail == Detail::Charts;
-        if (has_all_charts || self.with_trade_off_chart) && chosen.cluster_works() {
-            let settings = &self.question.settings;
-            let threads = workspace.session.admit_trials(&settings.current)?;
-            let workers = Workers { control: &workspace.control, threads };
-
-            // After Ctrl-C, the trials fail too. The workspace is checked before their result,
-            // because its error also says where the finished runs are stored.
-            let others = other_timeouts(&self.question, &chosen.setting, workers);
-            advice.other_timeouts = workspace.check_interrupted().and(others)?;
-            if has_all_charts {
-                let curves = harm_curves(settings, chosen, workers);
-                advice.curves = workspace.check_interrupted().and(curves)?;
-            }
-        }
+        let advice = self.question.answer(&mut steps, NumberedSteps::plain_runs, sweep_command)?;
 
         let report = advice.report();
         if let Some(folder) = &workspace.folder {
@@ -160,6 +128,23 @@ impl TuneCommand {
         let sweep = Request::Sweep { scenario, axes: vec![axis], filters: Vec::new() };
         command_line(&sweep).expect("a sweep has a command line")
     }
+}
+
+/// The arguments of `--set` that remove the faults which a scenario has from the preset of a real
+/// system. That also finds them in the user's copy of a preset.
+fn removal_of_example_faults(scenario: &Scenario) -> Vec<String> {
+    let preset = ScenarioInput::built_in(&scenario.name).and_then(|preset| preset.read());
+    let Some(preset) = preset.ok().filter(|preset| !preset.evidence.is_empty()) else {
+        return Vec::new();
+    };
+    let as_written = |fault: &FaultConfig| toml::Value::try_from(fault).ok();
+    let examples = Vec::from_iter(preset.own_faults().iter().map(as_written));
+
+    let own_faults = scenario.numbered_faults().into_iter().take(scenario.own_faults().len());
+    own_faults
+        .filter(|(_, fault)| examples.contains(&as_written(fault)))
+        .map(|(number, _)| format!("faults.{number}={{kind='none'}}"))
+        .collect()
 }
 
 /// Whether the user has said in which conditions the cluster runs.

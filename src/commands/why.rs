@@ -157,8 +157,7 @@ fn diagnose(
         incident.history = details.history.as_ref();
     }
 
-    let mut settings = Settings::of(input.document()?, input.input_files())?;
-    settings.allows_warnings = true;
+    let settings = Settings::of(input.document()?, input.input_files())?;
     let outcome_with =
         |changes: &[String]| repeat(incident, &settings.scenario_with(changes).ok()?, control);
 

@@ -53,10 +53,8 @@ pub(crate) enum Detail {
     Data,
     /// The answer and the main figures.
     Overview,
-    /// All that text can show.
+    /// All that text and charts can show.
     Sections,
-    /// Also the charts that only a report has.
-    Charts,
     /// Also the rows of a sweep, which are otherwise calculated while they are written.
     Everything,
 }

@@ -93,19 +93,7 @@ fn retries_add_load() {
 
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn tune_warns_of_a_collapse() {
-    const WARNING: &str = "one false positive can start a cascade";
-    let without_backlog = "tune cascade --set clients={rate='270/s',capacity='100/s'}";
-    for (command, expected, is_shown) in [
-        ("tune cascade", WARNING, true),
-        (without_backlog, "if requests can wait at a node, one false positive", true),
-        ("tune cascade --set cluster.nodes=4", WARNING, false),
-        ("tune cascade --set cluster.heartbeats_by=process", WARNING, false),
-        ("tune cascade --set verdict.limit.rate=1/h", WARNING, false),
-        ("sweep cascade --sweep nodes=3,4", "Overload is not simulated", false),
-        ("tune hung-node", WARNING, false),
-    ] {
-        let text = hbsim_ok(&Vec::from_iter(command.split(' '))).stdout.replace('\n', " ");
-        assert_eq!(shows(&text, expected), is_shown, "{command}: {text}");
-    }
+fn a_sweep_simulates_the_overload() {
+    let text = hbsim_ok(&["sweep", "cascade", "--sweep", "nodes=3,4"]).stdout;
+    assert!(!shows(&text.replace('\n', " "), "Overload is not simulated"), "{text}");
 }

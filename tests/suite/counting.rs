@@ -113,7 +113,7 @@ fn tune_says_first_that_a_cluster_has_false_positives_without_any_fault() {
     for goal in ["", " --detect 2m"] {
         let result = json(scenario, &format!("tune -{goal}"));
         let answer = result["answer"].as_str().expect("a text");
-        assert!(answer.contains(&format!("had {counted} false positives in 10 min")), "{answer}");
+        assert!(answer.contains(&format!("settings had {counted} false positives")), "{answer}");
         assert!(!answer.contains("Keep your settings"), "{answer}");
         for key in ["survives_pause_s", "survives_stall_s", "survives_outage_s"] {
             assert!(result["current"][key].as_f64().is_some_and(|length| length < 3.0), "{result}");
@@ -228,7 +228,8 @@ fn the_sweep_that_tune_prints_counts_the_same_setting_for_longer() {
         let output = run(Command::new("sh").args(["-c", &script, env!("CARGO_BIN_EXE_hbsim")]));
         let rows: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
 
-        let chosen = &result["recommendation"];
+        let chosen =
+            &result[if result["verdict"].is_null() { "current" } else { "recommendation" }];
         assert_eq!(rows[0]["false_positives"], chosen["false_positives"], "{sweep}");
         for (column, key) in [("interval_s", "interval"), ("timeout_s", "timeout")] {
             let stated: Span = chosen[key].as_str().expect("a text").parse().expect("a duration");

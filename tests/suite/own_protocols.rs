@@ -229,7 +229,6 @@ fn all_commands_take_a_protocol() {
     let everybody = &["topology=everybody"][..];
     let three_nodes = &["topology=everybody", "nodes=3"][..];
     let elections = &["topology=successor", "network.loss=0", "nodes=3"][..];
-    let over = json!([Assignment::new("patience", "2s..20s")]);
     for (command, fields, changes, text) in [
         ("run", json!({}), &[][..], "8 nodes run the protocol central, with one monitor."),
         ("run", json!({}), everybody, "declared dead by the protocol if most nodes agree"),
@@ -254,13 +253,8 @@ fn all_commands_take_a_protocol() {
             "A leader is declared dead when another node takes its place",
         ),
         ("why", json!({}), elections, "n1 declares n0 dead"),
-        ("tune", json!({}), elections, "A failed node is detected within"),
-        (
-            "tune",
-            json!({ "survive": "10s", "over": over }),
-            three_nodes,
-            "--set topology.patience=",
-        ),
+        ("tune", json!({}), elections, "a failure is detected within"),
+        ("tune", json!({ "survive": "10s" }), three_nodes, "so it only reviews them"),
     ] {
         let report = answer(command, fields, changes).unwrap_or_else(|error| panic!("{error}"));
 
@@ -354,7 +348,6 @@ fn what_cannot_work_is_refused_with_its_reason() {
         ("run", json!({}), &["topology=faulty", "mistake=too-large"], "UDP carries at most"),
         ("run", json!({}), &["topology=faulty", "mistake=tiny-delays"], "it causes a storm"),
         ("check", json!({}), &["topology=faulty", "mistake=global-state"], "is not deterministic"),
-        ("tune", json!({ "detect": "9s" }), &[own], "name it with --over"),
     ] {
         let error = answer(command, fields, changes).expect_err(text).to_string();
         assert!(error.contains(text), "{changes:?}: {error}");

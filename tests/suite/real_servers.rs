@@ -4,6 +4,7 @@
 mod agreement;
 mod clients;
 mod deployments;
+mod garbage_collection;
 mod groups;
 mod predictions;
 
@@ -18,7 +19,7 @@ use hbsim_engine::control::RunControl;
 use hbsim_engine::metrics::RunRecord;
 use hbsim_engine::outcome::CrashRecord;
 use hbsim_engine::protocol::NodeId;
-use hbsim_sim::scenario::{Affected, Scenario};
+use hbsim_sim::scenario::{SampledFault, Scenario};
 use hbsim_sim::single_run::run_alone;
 use hbsim_test_support::{project, snapshots};
 use serde::Deserialize;
@@ -585,7 +586,7 @@ fn no_recorded_fault_does_harm_that_tune_calls_survived() {
                 Some(millis) => ("slow", 2.0 * millis.parse::<f64>().expect("a number") / 1000.0),
                 None => (fault.trim_start_matches("observer-"), length_s),
             };
-            if length_s == 0.0 || !["pause", "outage", "slow"].contains(&fault) {
+            if length_s == 0.0 || !["pause", "stall", "outage", "slow"].contains(&fault) {
                 continue;
             }
 
@@ -611,17 +612,12 @@ fn no_recorded_fault_does_harm_that_tune_calls_survived() {
             };
             let survived = survived.as_f64();
             if survived.is_none_or(|survived| length_s <= survived) {
-                let harmed = samples.iter().filter(|sample| sample.dead_s.is_some()).count();
-                let share = clopper_pearson(harmed as f64, samples.len() as f64, 0.025);
-                // The answer for such a preset names the faults that have broken its limits.
-                let note = tried.note_on(Affected::Survival).unwrap_or_default();
-                let is_named = match fault {
-                    "slow" => ["delay", "one", "round trips"]
-                        .iter()
-                        .any(|noun| note.contains(&format!("{noun} of {length_s} s"))),
-                    _ => note.contains(&format!("{fault}s of {length_s} s")),
+                let has_lease = tried.topology.kind() == "lease";
+                let did_harm = |sample: &&Sample| {
+                    sample.dead_s.is_some() || (has_lease && sample.first_s.is_some())
                 };
-                broken.extend((share.low > 0.02 && !is_named).then(|| {
+                let harmed = samples.iter().filter(did_harm).count();
+                broken.extend((harmed > 0).then(|| {
                     format!("{title}: {harmed} of {}, but {survived:?} s", samples.len())
                 }));
                 checked += 1;
@@ -647,5 +643,40 @@ fn a_preset_names_the_versions_of_its_samples_or_says_that_it_has_none() {
             expected = format!("measured against {}", Vec::from_iter(versions).join(" and "));
         }
         assert_eq!(scenario(name, &[]).evidence, expected, "{name}");
+    }
+}
+
+#[test]
+fn a_preset_lists_exactly_the_faults_of_its_samples() {
+    let mut faults = BTreeMap::<String, BTreeSet<SampledFault>>::new();
+    for (name, preset) in presets() {
+        let of_preset = faults.entry(preset.built_in(&name, &[]).0.to_owned()).or_default();
+        for Sample { fault, length_s, .. } in samples_of(&name) {
+            let is_for_good = length_s == 0.0 && ["kill", "outage", "pause"].contains(&&*fault);
+            of_preset.extend(sampled_fault(if is_for_good { "crash" } else { &fault }));
+        }
+    }
+    let libraries: Vec<BTreeMap<String, String>> =
+        read_rows(&project().join("tests/real-libraries/samples.csv"));
+    for sample in libraries {
+        if let [name, _nodes, fault, ..] = Vec::from_iter(sample["experiment"].split(' '))[..] {
+            faults.entry(name.to_owned()).or_default().extend(sampled_fault(fault));
+        }
+    }
+
+    for name in built_in::all_scenarios().filter_map(|one| one.path.strip_prefix("systems/")) {
+        let listed = scenario(name, &[]).samples.into_iter().flat_map(|samples| samples.faults);
+        assert_eq!(BTreeSet::from_iter(listed), faults.remove(name).unwrap_or_default(), "{name}");
+    }
+}
+
+fn sampled_fault(name: &str) -> Option<SampledFault> {
+    match name.trim_end_matches(char::is_numeric) {
+        "crash" => Some(SampledFault::Crash),
+        "pause" => Some(SampledFault::Pause),
+        "stall" => Some(SampledFault::Stall),
+        "outage" | "split" | "partition" => Some(SampledFault::Outage),
+        "delay" => Some(SampledFault::Slow),
+        _ => None,
     }
 }

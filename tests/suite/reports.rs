@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 
 use hbsim::{ScenarioInput, Session};
 use hbsim_test_support::project;
-use serde::Deserialize;
 
 use crate::program::{hbsim, hbsim_ok, scratch, utf8};
 
@@ -187,7 +186,7 @@ fn report_of_a_comparison_under_conditions() {
 #[ignore = "long: run by .ci/all"]
 fn report_of_a_search() {
     let (folder, file) = folder_with_scenario("reports-tune");
-    let search = ["tune", utf8(&file), "--over", "detector.timeout=2s..8s"];
+    let search = ["tune", utf8(&file)];
     let goals = ["--detect", "p99 < 9s"];
     let page = report_of(&folder, &[&search[..], &goals].concat());
     assert_in_order(
@@ -195,9 +194,8 @@ fn report_of_a_search() {
         &[
             "Your settings meet the goal",
             "false positives",
-            "survived up to",
-            "What other timeouts would survive",
-            "Harm against the length",
+            "survives",
+            "How soon is a failure detected",
         ],
     );
     let out = folder.join("none");
@@ -206,7 +204,7 @@ fn report_of_a_search() {
         ["--detect", "p99 < 10ms", "--quiet", "--out", utf8(&out), "--report", utf8(&report)];
     assert_eq!(hbsim(&[&search[..], &impossible].concat()).code, Some(1));
     let page = fs::read_to_string(&report).expect("the report");
-    assert_in_order(&page, &["No setting among the values of --over is shown to detect a failure"]);
+    assert_in_order(&page, &["hbsim has found no setting to detect a failure"]);
     assert!(hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout == page);
 }
 
@@ -297,35 +295,34 @@ fn a_report_with_many_crashes_and_wrong_opinions_is_smaller_than_1_mb() {
 }
 
 #[test]
-fn the_trade_off_of_a_review_has_shorter_and_longer_timeouts() {
+fn the_chart_of_tune_has_the_times_of_each_setting() {
     let scenario = ScenarioInput::new("small.toml", SMALL).set("timeout", "8s").set("loss", 0);
-    let request = serde_json::json!({ "tune": { "scenario": scenario, "curves": true } });
+    let request = serde_json::json!({ "tune": { "scenario": scenario, "survive": "1s" } });
     let request = serde_json::from_value(request).expect("a request");
     let report = serde_json::to_value(Session::new().answer(&request).expect("a review"));
-    let chart = &report.expect("JSON")["details"][0]["blocks"][0]["content"]["drawing"];
-    let points = Vec::<[f64; 2]>::deserialize(&chart["curves"][0]["points"]).expect("points");
+    let bars = &report.expect("JSON")["details"][0]["blocks"][0]["content"]["drawing"]["bars"];
 
-    assert_eq!(points.len(), 5, "{points:?}");
-    for ([detection, survived], timeout) in points.into_iter().zip([4.0, 6.0, 8.0, 12.0, 16.0]) {
-        assert!((detection / timeout - 1.0).abs() < 0.1, "{detection} s with {timeout} s");
-        // A pause can begin just before a heartbeat is due, which costs one interval.
-        assert!((survived / (timeout - 1.0) - 1.0).abs() < 0.1, "{survived} s with {timeout} s");
+    // A pause can begin just before a heartbeat is due, which costs one interval.
+    for (position, name, group, seconds) in [
+        (0, "detects a failure", "yours", 8.0),
+        (1, "detects a failure", "tolerant", 16.0),
+        (2, "survives a pause", "yours", 7.0),
+        (3, "survives a pause", "tolerant", 15.0),
+    ] {
+        let bar = &bars[position];
+        assert_eq!([&bar["name"], &bar["group"]], [name, group]);
+        assert!((bar["value"].as_f64().expect("a time") / seconds - 1.0).abs() < 0.1, "{bar}");
     }
 }
 
 #[test]
-fn the_trade_off_leaves_out_timeouts_with_which_restarts_loop() {
-    let slow_start = [
-        "tune",
-        "kubernetes-liveness",
-        "--nodes=1",
-        "--set=cluster.startup=25s",
-        "--set=failureThreshold=4",
-    ];
-    let page = report_of(&scratch("reports-trade-off-loop"), &slow_start);
-    for (threshold, is_drawn) in [(2, false), (3, false), (6, true), (8, true)] {
-        let label = format!(">failureThreshold={threshold}</text>");
-        assert_eq!(page.contains(&label), is_drawn, "{label}");
+fn the_chart_of_tune_leaves_out_settings_with_which_restarts_loop() {
+    let slow_start = "tune kubernetes-liveness --nodes=1 --set=cluster.startup=25s --set=failureThreshold=4 \
+        --survive=pause=1s";
+    let page =
+        report_of(&scratch("reports-trade-off-loop"), &Vec::from_iter(slow_start.split(' ')));
+    for (setting, is_drawn) in [("defaults", false), ("yours", true), ("tolerant", true)] {
+        assert_eq!(page.contains(&format!(">{setting}</text>")), is_drawn, "{setting}");
     }
 }
 
@@ -343,7 +340,7 @@ fn a_report_that_ends_in_svg_is_the_main_chart_alone() {
         ("compare game", &[trade_off]),
         ("compare --topologies=pull,gossip", &["Busiest node"]),
         ("compare --topologies=pull --show bytes", &["Bytes"]),
-        ("tune --set timeout=8s", &["What other timeouts would survive"]),
+        ("tune --set timeout=8s", &["How soon is a failure detected"]),
     ] {
         let mut arguments = Vec::from_iter(command.split(' '));
         arguments.insert(1, utf8(&file));
@@ -397,7 +394,7 @@ fn each_chart_of_a_page_can_be_written_by_its_name_with_a_title_and_a_subtitle()
     for (command, expected) in [
         ("run --traffic", "durations detection false-positives messages crash timeline"),
         ("sweep", "trade-off false-positives detection messages heat-map"),
-        ("tune --set timeout=8s", "trade-off harm"),
+        ("tune --set timeout=8s", "trade-off"),
     ] {
         let mut arguments = Vec::from_iter(command.split(' '));
         arguments.insert(1, utf8(&file));

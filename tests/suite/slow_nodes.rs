@@ -183,19 +183,19 @@ fn tune_lengthens_a_probe_timeout_that_is_too_short_for_the_network() {
     let answer = output(
         "tune pull --nodes 3 --set faults=[] --set probe_timeout=300ms --set latency=200ms --detect 5s",
     );
-    assert!(answer.contains("--set topology.probe_timeout=0.5s"), "{answer}");
+    assert!(answer.contains("--set topology.probe_timeout=0.45s"), "{answer}");
 }
 
 #[test]
 fn tune_recommends_nothing_that_makes_the_loss_of_the_monitor_more_harmful() {
-    let tune = |goal| hbsim(&["tune", "kafka-broker-kraft", "--nodes", "5", "--detect", goal]);
+    for goal in ["5s", "8s"] {
+        let output =
+            hbsim(&["tune", "kafka-broker-kraft", "--nodes=5", "--format=json", "--detect", goal]);
+        let answer: Value = serde_json::from_str(&output.stdout).expect("JSON");
+        let [old, new] = ["current", "risky"].map(|row| answer[row]["harmful_takeovers"].as_f64());
+        let headline = answer["answer"].as_str().expect("a text");
 
-    let tight = tune("5s");
-    let headline = tight.stdout.split("\n\n").next().expect("a text").replace('\n', " ");
-    assert!(tight.code != Some(0) && headline.contains("losing the monitor evicts"), "{headline}");
-
-    let answer = tune("8s").stdout;
-    assert!(answer.replace('\n', " ").contains("real controller outages fenced"), "{answer}");
-    assert!(answer.replace('\n', " ").contains("does, but it is risky"), "{answer}");
-    assert!(answer.contains("round trip (was ") && answer.lines().count() <= 24, "{answer}");
+        assert!(output.code == Some(1) && new > old, "{answer}");
+        assert!(headline.contains("real controller outages fenced"), "{headline}");
+    }
 }

@@ -100,8 +100,8 @@ fn tune_meets_no_goal_if_some_failures_are_never_detected() {
     let pairs = "cluster.nodes = 5\ntopology.kind = 'pairs'\n\
         detector = { kind = 'timeout', timeout = '5s' }";
     for (text, command, reason) in [
-        ("", "tune hung-node --over detector.misses=3", "stalled (stall)        never"),
-        (pairs, "tune - --over detector.timeout=5s", "of the crashes are never detected"),
+        ("", "tune hung-node", "detected late or never"),
+        (pairs, "tune -", "of the crashes are never detected"),
     ] {
         let arguments = format!("{command} --in {QUIET} --detect 10s");
         let output = hbsim_with_input(text, &arguments.split(' ').collect::<Vec<_>>());

@@ -299,13 +299,6 @@ impl FaultConfig {
 
     // The faults of experiments that hbsim plans itself.
 
-    /// A pause of one member that starts within this range.
-    pub fn single_pause(member: NodeId, start: MinMax<Span>, length: Span) -> FaultConfig {
-        let nodes = Target::node(member, format!("n{}", member.0));
-        let timing = FaultTiming::within(start, None, length);
-        FaultConfig::Pause(Pause::of_process(FaultSchedule { nodes, timing }))
-    }
-
     /// A machine of any role that is down from the start.
     pub fn dead_for(node: NodeId, name: String, length: Span) -> FaultConfig {
         let timing = FaultTiming::within(MinMax::default(), None, length);

@@ -341,8 +341,6 @@ impl TextColumn {
             MET => GOOD,
             MISSED | NOT_SHOWN => BAD,
             _ if self.is_key => NAME,
-            _ if value.ends_with(": not met") => BAD,
-            _ if value.ends_with(": met") => GOOD,
             _ => PLAIN,
         };
 

@@ -23,6 +23,7 @@ mod other_timeouts;
 mod parameters;
 mod reading;
 mod regions;
+mod samples;
 mod schema;
 mod short_names;
 mod steady_state;
@@ -67,7 +68,8 @@ use not_simulated::NotSimulated;
 pub use not_simulated::{Affected, Omission};
 pub use other_timeouts::OtherTimeout;
 pub(crate) use parameters::Rule;
-pub use parameters::{Parameter, ParameterRole};
+pub use parameters::{Parameter, ParameterRole, SeriesDirection};
+pub use samples::{RecordedHarm, SampledFault, Samples};
 pub use schema::{conditions_schema, scenario_schema};
 pub use short_names::{full_path, main_key, set_key};
 pub(crate) use short_names::{path_of_word, with_kind};
@@ -157,6 +159,8 @@ pub struct Scenario {
     /// The `[[not_simulated]]` tables.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_simulated: Vec<NotSimulated>,
+    /// The `[samples]` table.
+    pub samples: Option<Samples>,
     /// The files that the scenario names, with their content.
     #[serde(skip)]
     pub files: Vec<InputFile>,
@@ -273,7 +277,7 @@ impl Scenario {
         let ClusterConfig { heartbeats_by, capacity, .. } = self.members;
         let mut properties = self.topology.properties(self.cluster());
         // A protocol can name the one kind of message that needs the application.
-        properties.process.application_sends = heartbeats_by == NodePart::Application
+        properties.process.application_sends = heartbeats_by == Some(NodePart::Application)
             && properties.process.application_message.is_none();
         properties.process.capacity = capacity;
         properties.heartbeats.interval = self.heartbeat_timing().interval;
@@ -481,16 +485,21 @@ impl Scenario {
     /// The arguments of `--set` for a timeout that consists of several keys: misses and a margin,
     /// or both ends of an election timeout. `None` if it is enough to set `key`.
     ///
-    /// The key `detector.margin` stands for the whole timeout, unless `is_literal` is set. Misses
+    /// The key `detector.margin` stands for the whole timeout. Misses
     /// are counted in units of `interval`, which defaults to that of the scenario.
     pub fn keys_of_timeout(
         &self,
         key: &str,
         timeout: Span,
         interval: Option<Span>,
-        is_literal: bool,
     ) -> Option<Vec<String>> {
-        timeout_keys::keys_of_timeout(self, key, timeout, interval, is_literal)
+        timeout_keys::keys_of_timeout(self, key, timeout, interval)
+    }
+
+    /// Whether its timeout is simply a time, and not a threshold, a multiplier or an addition.
+    pub fn has_plain_timeout(&self) -> bool {
+        let key = self.timeout_key().path;
+        key == "detector.timeout" || self.keys_of_timeout(key, Span::SECOND, None).is_some()
     }
 
     /// The time limits that a search can vary besides the timeout of the detector, each with its key.
@@ -585,6 +594,7 @@ impl Scenario {
             expectations: Vec::new(),
             parameters: Vec::new(),
             rules: Vec::new(),
+            samples: None,
             ..self.clone()
         };
         let mut text = without_detection.to_resolved_toml().ok()?;
@@ -730,11 +740,6 @@ impl Scenario {
         self.evidence.starts_with("measured against")
     }
 
-    /// Whether the scenario is a preset of a real system, but was never compared with that system.
-    pub fn is_unmeasured_preset(&self) -> bool {
-        !self.evidence.is_empty() && !self.is_measured()
-    }
-
     /// The parameters that differ from their defaults: `node-monitor-grace-period: 50s → 20s`.
     pub fn changed_parameters(&self) -> Vec<String> {
         let mut changes = Vec::new();
@@ -780,16 +785,14 @@ impl Scenario {
         parameters::broken_rules(self).filter_map(Rule::message).collect()
     }
 
-    /// Whether a broken rule mentions one of these parameters. `names` can contain the name of a
-    /// parameter, or the key that the parameter stands for.
-    pub fn has_trap_about(&self, names: &[&str]) -> bool {
-        let mut named = self.parameters.iter().filter(|parameter| parameter.is_one_of(names));
-        named.any(|parameter| parameters::broken_rules(self).any(|rule| rule.is_about(parameter)))
+    /// Whether a broken rule mentions this parameter.
+    pub fn has_trap_about(&self, parameter: &Parameter) -> bool {
+        parameters::broken_rules(self).any(|rule| rule.is_about(parameter))
     }
 
-    /// The parameters whose `follows` formula uses one of the `changed` ones, each with its name
-    /// and its new value.
-    pub fn following_parameters(&self, changed: &[(&str, f64)]) -> Vec<(&str, f64)> {
+    /// The parameters whose `follows` formula uses one of the `changed` ones, each with its new
+    /// value.
+    pub fn following_parameters(&self, changed: &[(&str, f64)]) -> Vec<(&Parameter, f64)> {
         parameters::following_parameters(self, changed)
     }
 
@@ -802,8 +805,7 @@ impl Scenario {
     /// system does differently. Tables that are about named settings do not count.
     pub fn note_on(&self, results: Affected) -> Option<&str> {
         let mut entries = self.not_simulated.iter();
-        let entry =
-            entries.find(|entry| entry.affects == Some(results) && entry.names.is_empty())?;
+        let entry = entries.find(|entry| entry.affects == results && entry.names.is_empty())?;
         Some(&entry.note.0)
     }
 
@@ -815,23 +817,15 @@ impl Scenario {
             .map(|entry| entry.note.0.as_str())
     }
 
-    /// The names of the settings that were given, but are not simulated.
-    pub fn ignored_settings(&self) -> Vec<&str> {
-        self.not_simulated.iter().flat_map(|settings| &settings.given).map(String::as_str).collect()
-    }
-
-    /// Whether a setting that was given, but is not simulated, affects these results.
-    pub fn ignores_setting_for(&self, results: Affected) -> bool {
-        self.not_simulated
-            .iter()
-            .any(|entry| entry.affects == Some(results) && !entry.given.is_empty())
-    }
-
     /// Sentences that name the settings which were given but are not simulated, and explain why.
-    pub fn notes_on_ignored_settings(&self) -> impl Iterator<Item = String> {
+    /// `matters` selects them by the results that they affect.
+    pub fn notes_on_ignored_settings(
+        &self,
+        matters: impl Fn(Affected) -> bool,
+    ) -> impl Iterator<Item = String> {
         self.not_simulated
             .iter()
-            .filter(|settings| !settings.given.is_empty())
+            .filter(move |entry| !entry.given.is_empty() && matters(entry.affects))
             .map(NotSimulated::note_on_given)
     }
 

@@ -60,12 +60,8 @@ PING_LOG = GC_LOG.with_name("ping.log")
             "tune kafka-consumer --nodes 2 --survive stall=7m",
         ),
         (
-            lambda: hbsim.tune("haproxy", {"fall": 5}, detect="12s", keep="fall", out="out"),
-            "tune haproxy --set fall=5 --detect 12s --keep fall",
-        ),
-        (
-            lambda: hbsim.tune("kafka-consumer", messages="50/s", over={"topology.interval": "4s,5s"}, out="out"),
-            "tune kafka-consumer --messages 50/s --over topology.interval=4s,5s",
+            lambda: hbsim.tune("haproxy", {"fall": 5}, detect="12s", out="out"),
+            "tune haproxy --set fall=5 --detect 12s",
         ),
     ],
     ids=lambda value: value.replace(str(GC_LOG.parent), "") if isinstance(value, str) else "",

@@ -36,11 +36,6 @@ def test_a_single_duration_can_be_swept() -> None:
     assert hbsim.sweep("small.toml", {"timeout": timedelta(seconds=4)}).timeout_s.item() == 4
 
 
-def test_tune_searches_a_list() -> None:
-    from_list = hbsim.tune("kafka-consumer", messages="50/s", over={"interval": ["4s", timedelta(seconds=5)]})
-    assert from_list.equals(hbsim.tune("kafka-consumer", messages="50/s", over={"interval": "4s,5s"}))
-
-
 @pytest.mark.parametrize(
     "sweep",
     [
@@ -61,7 +56,7 @@ def test_the_sweep_of_a_dictionary_finds_files_in_the_current_folder(sweep: dict
     ("function", "option"),
     [
         *[(hbsim.run, option) for option in ["gc", "ping", "conditions", "protocol", "nodes", "seed"]],
-        *[(hbsim.tune, option) for option in ["gc", "detect", "survive", "messages"]],
+        *[(hbsim.tune, option) for option in ["gc", "detect", "survive"]],
         (hbsim.compare, "topologies"),
     ],
 )
@@ -78,7 +73,6 @@ def test_an_empty_list_does_not_count_as_no_option(function: Callable[..., Any],
         lambda: hbsim.run("small.toml", protocol=""),
         lambda: hbsim.compare("small.toml", topologies=""),
         lambda: hbsim.sweep("small.toml", {"timeout": []}),
-        lambda: hbsim.tune("kafka-consumer", over={"interval": []}),
     ],
 )
 def test_other_empty_values_are_refused(function: Callable[[], object]) -> None:

@@ -64,9 +64,9 @@ async function prepare() {
   const answers = new Map<string, unknown>();
   const ask: Ask = async <Data>(request: Parameters<Ask>[0]) => {
     const { report, ...answer } = cached<Answer<Data>>({ answer: request });
-    // The page shows no details of a report, and the essay draws its own charts.
-    const overview = typeof request === "object" && "tune" in request ? report.overview : [];
-    const shown = { ...answer, report: { ...report, overview, details: [] } };
+    // The essay draws its own charts.
+    const isReview = typeof request === "object" && "tune" in request;
+    const shown = { ...answer, report: isReview ? report : { ...report, overview: [], details: [] } };
     if (JSON.stringify(shown).length <= MAX_CHARACTERS) answers.set(JSON.stringify({ answer: request }), shown);
     return shown;
   };

@@ -11,26 +11,24 @@ import { expectAfterSearch } from "./waits";
 test("a system is reviewed first, then goals give lines to copy, which can be watched", async ({ page, context }) => {
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
   await open(page, "#/tune?in=zone");
-  await expectAfterSearch(answer(page)).toContainText("A failed node is detected within 45 s");
-  await expectAfterSearch(page.locator(".chart")).toContainText("session.timeout.ms=90s");
-  await expect(page.locator(".chart")).toContainText("cut off (outage)");
-  await expect(page.getByRole("row", { name: /^false positives/ })).toContainText("0");
+  await expectAfterSearch(answer(page)).toContainText("a failure is detected within 45 s");
+  await expect(page.locator(".chart")).toContainText("survives an outage");
   await expect(page.getByText("has an upper limit of 310 a day")).toBeVisible();
   await page.getByLabel("Detect a crash within").fill("40");
-  await expectAfterSearch(answer(page)).toContainText("Use session.timeout.ms=38000");
+  await expectAfterSearch(answer(page)).toContainText("Use session.timeout.ms=35000");
   await page.getByRole("button", { name: "Copy as Markdown" }).click();
-  expect(await page.evaluate(() => navigator.clipboard.readText())).toContain("| detection time (p99) | 38");
+  expect(await page.evaluate(() => navigator.clipboard.readText())).toContain("| advised | 35000 |");
   await page.getByRole("link", { name: "Watch it" }).click();
-  await expect(score(page)).toContainText(/Detection after 3[5-8]/);
+  await expect(score(page)).toContainText(/Detection after 3[2-5]/);
 });
 
 test("impossible goals offer no configuration, but the nearest goal does", async ({ page }) => {
   await open(page, `#/tune?detect=10&survive=30&fault=pause${FEW_NODES.link}`);
-  await expectAfterSearch(answer(page)).toContainText("No setting");
+  await expectAfterSearch(answer(page)).toContainText("found no setting");
   await expect(page.locator(".code", { hasText: "consumer.properties" })).toHaveCount(0);
   const button = page.getByRole("button", { name: /^Accept detection/ });
   const [offer] = (await button.innerText()).match(/[\d.]+/) ?? [];
-  await expect(page.getByText("Option: accept")).toContainText(new RegExp(`time of ${offer}\\s`));
+  await expect(answer(page)).toContainText(new RegExp(`takes ${offer}\\s`));
   await button.click();
   await expectAfterSearch(answer(page)).toContainText(/meets? both goals/);
 });
@@ -57,7 +55,7 @@ test("the visitor's settings are the start of the search, also in its command", 
   await open(page, "#/tune?detect=40&nodes=50");
   await page.getByText("My current settings").click();
   await page.getByLabel("session.timeout.ms").fill("60000");
-  await expectAfterSearch(page.getByRole("row", { name: /^detection time/ })).toHaveText(/38\s.*60\s/);
+  await expectAfterSearch(answer(page)).toContainText(/35\ss instead of 60\ss/);
   await page.getByRole("button", { name: "Copy as Markdown" }).click();
   const command = (await page.evaluate(() => navigator.clipboard.readText())).match(/^hbsim tune .*$/m)?.[0];
   await expectAfterSearch(answer(page)).toHaveText(JSON.parse(shell(`${command} --format json`)).answer);

@@ -1,121 +1,109 @@
-//! Says how a setting differs from the current one: in words, and as lines to paste.
-//!
-//! A setting has its changes as *assignments*, which are texts for `--set` such as
-//! `detector.timeout=9s`. Where a real system has a *parameter* for a change, such as
-//! `session.timeout.ms`, the answer names that. A *deadline* is a time limit besides the timeout,
-//! such as `topology.probe_timeout`.
+//! The values of a setting as its users know them, and how they differ from the current ones.
 
-use hbsim_base::units::{Span, format_seconds};
-use hbsim_sim::model::{DetectorKind, in_one_unit, rounded_up};
-use hbsim_sim::scenario::{ParameterRole, Scenario};
+use hbsim_base::units::{format_seconds, precise_number};
+use hbsim_sim::scenario::{Parameter, Scenario};
 
-use super::Advice;
 use crate::advice::review::Review;
-use crate::analysis::settings::Setting;
+use crate::analysis::settings::{stated_timeout, value_of};
 use crate::answers::setup::list_text;
 
-/// The values in which a setting differs from the current one: `session.timeout.ms=38000`,
-/// `a timeout of 9 s`. If neither a parameter nor a time differs, the assignments are quoted.
-pub(super) fn changes_text(advice: &Advice, Review { setting, .. }: &Review) -> String {
-    let current = &advice.tuning.current.setting;
-    let changed =
-        setting.scenario_without_conditions.parameters_unlike(&current.scenario_without_conditions);
-    let changed_parameters =
-        Vec::from_iter(changed.filter_map(|(parameter, _)| parameter.assignment()));
-    if !changed_parameters.is_empty() {
-        return list_text(&changed_parameters);
+/// A parameter of a real system, or else a key of the scenario.
+#[derive(PartialEq)]
+pub(super) struct NamedValue {
+    pub name: String,
+    pub text: String,
+    /// Whether it is the interval or the timeout.
+    pub is_main: bool,
+    /// `session.timeout.ms=38000`, or `a timeout of 9 s`.
+    in_sentence: String,
+}
+
+impl NamedValue {
+    fn new(name: &str, text: String, is_main: bool) -> NamedValue {
+        let in_sentence = format!("{name}={}", text.replace(' ', ""));
+        NamedValue { name: name.to_owned(), text, is_main, in_sentence }
     }
 
-    let mut changed_times = times_in_words(setting);
-    changed_times.retain(|text| !times_in_words(current).contains(text));
-    if !changed_times.is_empty() {
-        return list_text(&changed_times);
-    }
-
-    if setting.is_current() {
-        "your settings".to_owned()
-    } else {
-        setting.assignments.join(" and ")
+    fn of_time(article: &str, name: &str, seconds: f64) -> NamedValue {
+        let text = format_seconds(seconds);
+        let in_sentence = format!("{article} {name} of {text}");
+        NamedValue { in_sentence, ..NamedValue::new(name, text, true) }
     }
 }
 
-/// The lines that change in the configuration of the real system, or else the options for
-/// hbsim. For the current setting, in which nothing changes, these are all lines.
-pub(super) fn lines_to_paste(advice: &Advice, Review { setting, .. }: &Review) -> Vec<String> {
-    let scenario = &setting.scenario_without_conditions;
-    let changed =
-        scenario.parameters_unlike(&advice.tuning.current.setting.scenario_without_conditions);
-    let mut lines = if setting.is_current() {
-        scenario.lines_to_paste()
-    } else {
-        scenario.lines_of(changed.map(|(parameter, _)| parameter))
-    };
+pub(super) fn values_of(review: &Review) -> Vec<NamedValue> {
+    let scenario = &review.setting.scenario_without_conditions;
+    if has_usable_parameters(scenario) {
+        let values = scenario.parameters.iter().filter_map(|one| {
+            Some(NamedValue::new(&one.name, one.format(one.value?), one.role.is_some()))
+        });
+        return values.collect();
+    }
 
-    // A change for which the real system has no parameter becomes an option for hbsim.
+    let mut values =
+        vec![NamedValue::of_time("an", "interval", review.setting.interval().seconds())];
+    let key = scenario.timeout_key().path;
+    match value_of(scenario, key) {
+        // Only the user knows which setting of their protocol is its timeout.
+        _ if scenario.topology.own_timeout().is_some() => {
+            for (key, value) in scenario.topology.own().iter().flat_map(|own| &own.settings) {
+                values.push(NamedValue::new(key, value.to_string().replace('"', ""), true));
+            }
+        }
+        Some((value, unit)) if !scenario.has_plain_timeout() => {
+            values.push(NamedValue::new(key, precise_number(value) + unit, true));
+        }
+        _ => values.push(NamedValue::of_time("a", "timeout", stated_timeout(scenario).seconds())),
+    }
+    for (key, length) in scenario.other_deadlines() {
+        let mut value = NamedValue::new(key, format_seconds(length.seconds()), false);
+        // A deadline that only follows the interval is nothing that the user has to change.
+        if !review.setting.assignments.iter().any(|one| one.starts_with(key)) {
+            value.in_sentence.clear();
+        }
+        values.push(value);
+    }
+    values
+}
+
+/// Keys that are set directly can leave a parameter without a value that its system accepts.
+fn has_usable_parameters(scenario: &Scenario) -> bool {
+    let mut main = scenario.parameters.iter().filter(|one| one.role.is_some()).peekable();
+    let is_accepted = |one: &Parameter| one.value == one.usable_value();
+    main.peek().is_some()
+        && main.all(|one| one.value.is_some())
+        && scenario.parameters.iter().all(is_accepted)
+}
+
+/// The values in which a setting differs from the current one.
+pub(super) fn changed_values(current: &Review, review: &Review) -> Vec<NamedValue> {
+    let old = values_of(current);
+    let mut values = values_of(review);
+    values.retain(|value| !value.in_sentence.is_empty() && !old.contains(value));
+    values
+}
+
+/// `periodSeconds=4 and failureThreshold=2`
+pub(super) fn changes_text(current: &Review, review: &Review) -> String {
+    if review.setting.is_current() {
+        return "your settings".to_owned();
+    }
+    let texts =
+        Vec::from_iter(changed_values(current, review).into_iter().map(|one| one.in_sentence));
+    list_text(if texts.is_empty() { &review.setting.assignments } else { &texts })
+}
+
+/// The lines that change in the configuration of the real system, or else the options for hbsim.
+pub(super) fn lines_to_paste(current: &Review, Review { setting, .. }: &Review) -> Vec<String> {
+    let scenario = &setting.scenario_without_conditions;
+    let changed = scenario.parameters_unlike(&current.setting.scenario_without_conditions);
+    let mut lines = scenario.lines_of(changed.map(|(parameter, _)| parameter));
+
     for assignment in &setting.assignments {
-        if !scenario.parameters.iter().any(|one| assigns_to(assignment, &one.name)) {
-            lines.push(if assignment.contains('"') {
-                format!("--set '{assignment}'")
-            } else {
-                format!("--set {assignment}")
-            });
+        if !scenario.parameters.iter().any(|one| assignment.starts_with(&one.name)) {
+            let quote = if assignment.contains('"') { "'" } else { "" };
+            lines.push(format!("--set {quote}{assignment}{quote}"));
         }
     }
     lines
-}
-
-/// Describes a setting in hbsim's own terms: `an interval of 1 s`, `a timeout of 9 s`, and each
-/// other deadline that it changes, such as `topology.probe_timeout=2s`.
-fn times_in_words(setting: &Setting) -> Vec<String> {
-    let Setting { scenario_without_conditions: scenario, assignments, .. } = setting;
-    let mut changed_deadlines = Vec::new();
-    for (key, value) in scenario.other_deadlines() {
-        if assignments.iter().any(|assignment| assigns_to(assignment, key)) {
-            changed_deadlines.push(format!("{key}={}", in_one_unit(value)));
-        }
-    }
-
-    let interval = format_seconds(setting.interval().seconds());
-    let mut texts = vec![format!("an interval of {interval}")];
-
-    // The time until a verdict can include those deadlines. If nothing else changes, a new timeout
-    // would look like a second change that the user has to make.
-    let is_deadline = |assignment: &String| {
-        scenario.other_deadlines().any(|(key, _)| assigns_to(assignment, key))
-    };
-    let changes_only_deadlines = !setting.is_current() && assignments.iter().all(is_deadline);
-    if !changes_only_deadlines {
-        let timeout = format_seconds(timeout_of_system(scenario).seconds());
-        texts.push(format!("a timeout of {timeout}"));
-    }
-    [texts, changed_deadlines].concat()
-}
-
-/// Whether an assignment sets `key`, or a longer key that begins with `key`.
-fn assigns_to(assignment: &str, key: &str) -> bool {
-    assignment.starts_with(key)
-}
-
-/// Whether it is a real system in which users can change nothing.
-pub(super) fn is_unconfigurable_system(scenario: &Scenario) -> bool {
-    // Only the preset of a real system states the evidence on which it is based.
-    let is_real_system = !scenario.evidence.is_empty();
-    is_real_system && scenario.parameters.is_empty()
-}
-
-/// The time that users would call the timeout. That is the timeout parameter of a real system if it
-/// makes up more than half of the silence until a verdict, and otherwise that whole silence.
-pub(super) fn timeout_of_system(scenario: &Scenario) -> Span {
-    // This detector states its timeout itself, counted from the first probe without a reply.
-    if let DetectorKind::Unanswered(detector) = &scenario.detector.kind {
-        return detector.timeout;
-    }
-    let silence = rounded_up(Span::from_seconds(scenario.time_scale().timeout));
-    let parameter = scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
-    let stated =
-        parameter.and_then(|one| Some(Span::from_seconds(one.unit?.seconds() * one.value?)));
-    match stated {
-        Some(stated) if stated.times(2) > silence => stated,
-        _ => silence,
-    }
 }

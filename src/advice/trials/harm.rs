@@ -37,8 +37,7 @@ pub(super) fn does_harm(
     let mut run = Run::quiet(trials, id);
     if fault != NodeFault::Start {
         run.inject(fault, role, length.min(trials.longest_in_role(role)), count);
-        let harm = added_harm(run.end_of_recovery(), run, wrong_verdicts)?;
-        return Ok(!harm.is_zero());
+        return has_wrong_verdicts(run);
     }
 
     // To try a start, the nodes crash, and `length` is the time that they need to start again.
@@ -57,6 +56,11 @@ pub(super) fn does_harm(
 
     let harm = added_harm(run.end_of_recovery() + startup, run, interrupted_starts)?;
     Ok(!harm.is_zero())
+}
+
+/// Whether the injected faults cause a false positive or a needless election.
+pub(super) fn has_wrong_verdicts(run: Run<'_>) -> Result<bool, Error> {
+    Ok(!added_harm(run.end_of_recovery(), run, wrong_verdicts)?.is_zero())
 }
 
 /// How many healthy nodes are declared dead because of the injected faults.

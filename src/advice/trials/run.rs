@@ -107,17 +107,48 @@ impl<'a> Run<'a> {
         // A delay stays until the cluster has had time to react to the first late reply.
         let extension = if fault == NodeFault::Slow { self.trials.reaction } else { 0.0 };
 
+        for (target, begin, stretch) in self.draw_targets(role, count) {
+            let during = begin..begin + stretch * length + extension;
+            self.injected.push(Injection {
+                during,
+                target,
+                effect: fault.effect(stretch * length),
+            });
+        }
+    }
+
+    /// The same for all events of a log.
+    pub(super) fn replay(
+        &mut self,
+        events: &[(Range<Span>, FaultEffect)],
+        role: &NodesOfRole,
+        count: usize,
+    ) {
+        for (target, begin, stretch) in self.draw_targets(role, count) {
+            for (during, effect) in events {
+                let [start, end] =
+                    [during.start, during.end].map(|time| begin + stretch * time.seconds());
+                self.injected.push(Injection {
+                    during: start..end,
+                    target,
+                    effect: effect.clone(),
+                });
+            }
+        }
+    }
+
+    /// Each has the time at which its fault begins, and a factor for the length. Timers that all run
+    /// 3 % fast act like a fault that is 3 % longer, so the length varies instead of the timers.
+    fn draw_targets(&mut self, role: &NodesOfRole, count: usize) -> Vec<(FaultTarget, f64, f64)> {
         let first = self.random.below(role.len() as u32) as usize;
+        let mut targets = Vec::new();
         for number in 0..count {
             let target = role[(first + number * role.len() / count) % role.len()];
             let begin = self.random.fraction() * self.trials.scale.cycle;
-            // Timers that all run 3 % fast act like a fault that is 3 % longer. So the length
-            // varies instead of the timers.
             let from_minus_one_to_one = 2.0 * self.random.fraction() - 1.0;
-            let varied_length = length * (1.0 + TIMER_ERROR * from_minus_one_to_one);
-            let during = begin..begin + varied_length + extension;
-            self.injected.push(Injection { during, target, effect: fault.effect(varied_length) });
+            targets.push((target, begin, 1.0 + TIMER_ERROR * from_minus_one_to_one));
         }
+        targets
     }
 
     /// When the cluster has got over all injected faults.

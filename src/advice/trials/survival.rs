@@ -77,37 +77,6 @@ pub(crate) fn is_harmless_up_to(
     Ok(true)
 }
 
-/// Lengths from `survived` on, each with the share of the trials that harm the worst role.
-pub(crate) fn harm_by_length(
-    trials: &Trials<'_>,
-    fault: NodeFault,
-    survived: f64,
-) -> Result<Vec<[f64; 2]>, Error> {
-    const LENGTHS_IN_CHART: u32 = 12;
-
-    let runs = trials.effort.trials;
-    let mut points = vec![[survived, 0.0]];
-    let step =
-        survived.max(trials.scale.longest_timeout + trials.scale.gap) / f64::from(LENGTHS_IN_CHART);
-    for number in 1..=LENGTHS_IN_CHART {
-        let length = survived + f64::from(number) * step;
-        let mut most_harmful_runs = 0;
-        for role in trials.roles(fault) {
-            let results = trials
-                .series
-                .simulate_all(runs, |id| does_harm(trials, id, fault, &role, length, 1))?;
-            most_harmful_runs =
-                most_harmful_runs.max(results.into_iter().filter(|is_harmed| *is_harmed).count());
-        }
-
-        points.push([length, most_harmful_runs as f64 / runs as f64]);
-        if most_harmful_runs == runs {
-            break;
-        }
-    }
-    Ok(points)
-}
-
 /// Climbs a ladder of lengths up to `longest`, with one run for each rung, and returns the first
 /// length that does harm. A bisection would not do, because a longer fault is not always worse: a
 /// long pause gets a monitor replaced, so it may only do harm when it returns from a shorter one.

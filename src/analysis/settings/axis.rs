@@ -1,19 +1,16 @@
 //! The values that a search tries for one key.
 //!
-//! Each power of ten has the same values, so short and long timeouts are equally precise. There are
-//! three degrees of fineness:
-//!
-//! - all [`Axis::values`]: 1, 1.01, 1.02, …, 2.99, 3, 3.1, …, 9.9, 10, 10.1, …
-//! - those with two digits, which are [`Axis::worth_trying`]: 1, 1.1, 1.2, …, 9.9, 10, 11, …
-//! - the *round* ones, which people would choose: 1, 1.1, …, 2, 2.2, 2.4, 2.5, …, 4, 4.5, 5, …
+//! Each power of ten has the same values, so short and long timeouts are equally precise. They are
+//! 1, 1.1, 1.2, …, 9.9, 10, 11, … Of those, people would choose the *round* ones: 1, 1.1, …, 2, 2.2,
+//! 2.4, 2.5, …, 4, 4.5, 5, …
 
 use hbsim_base::units::{Span, precise_number};
-use hbsim_sim::scenario::Parameter;
+use hbsim_sim::scenario::{Parameter, Scenario};
+
+use super::{stated_timeout, value_of};
 
 /// Durations are multiples of this many seconds.
 const FINEST_DURATION: f64 = 1e-4;
-/// Up to this many values of `--over` are all tried, even if they are not round.
-const LONGEST_LIST: usize = 10;
 
 /// The values of one key.
 #[derive(Clone, Default)]
@@ -24,14 +21,12 @@ pub(crate) struct Axis {
     pub unit: Option<f64>,
     /// In ascending order; durations in seconds. Without any, the key keeps its value.
     pub values: Vec<f64>,
-    /// Whether the user has given the values with `--over`.
-    pub is_from_user: bool,
     /// Its value in the scenario, if that is known.
     pub current: Option<f64>,
 }
 
 impl Axis {
-    /// Multiples of `step` with two digits, or with three if they start with 1 or 2.
+    /// Multiples of `step` with two digits.
     pub(crate) fn new(key: &str, unit: Option<f64>, step: f64) -> Axis {
         // Each value is three digits, from 100 to 990, times a power of ten. So durations run from
         // 1 ms to 9900 s, and numbers from 0.1 to 990, before they are rounded to the step.
@@ -40,7 +35,7 @@ impl Axis {
 
         let mut values = Vec::new();
         for decade in decades {
-            for digits in (100..300).chain((300..1000).step_by(10)) {
+            for digits in (100..1000).step_by(10) {
                 let value = f64::from(digits) * libm::exp10(f64::from(decade));
                 values.push(without_float_error(
                     (value / scaled_step).round().max(1.0) * scaled_step,
@@ -71,51 +66,64 @@ impl Axis {
         self.values.retain(|value| range.contains(&without_float_error(value / unit)));
     }
 
-    /// Keeps the key from varying.
-    pub(crate) fn fix(&mut self) {
-        self.values.clear();
+    pub(crate) fn at(&self, value: f64) -> Change {
+        Change { key: self.key.clone(), unit: self.unit, value }
     }
 
-    /// Whether the key keeps its value, or there is no key at all.
-    pub(crate) fn is_fixed(&self) -> bool {
-        self.values.is_empty()
-    }
-
-    /// Whether the user has listed so few values that all are tried.
-    pub(crate) fn is_short_list_from_user(&self) -> bool {
-        self.is_from_user && self.values.len() <= LONGEST_LIST
-    }
-
-    /// Whether people would choose a value: 12, 25, 38 or 55, but not 12.5, 23 or 57.
-    pub(crate) fn is_round(&self, value: f64) -> bool {
-        let digits = leading_digits(value);
-        self.is_short_list_from_user()
-            || digits.is_multiple_of(50)
-            || digits < 200 && digits.is_multiple_of(10)
-            || digits < 400 && digits.is_multiple_of(20)
-    }
-
-    /// The values with two digits, or all if the user has chosen them.
-    pub(crate) fn worth_trying(&self) -> impl Iterator<Item = f64> {
-        self.values
-            .iter()
-            .copied()
-            .filter(|value| self.is_from_user || leading_digits(*value).is_multiple_of(10))
-    }
-
-    /// A value as the real system counts it.
-    pub(crate) fn in_own_unit(&self, value: f64) -> f64 {
-        without_float_error(value / self.unit.unwrap_or(1.0))
-    }
-
-    /// The change for `--set`, such as `detector.timeout=2.5s`.
-    pub(crate) fn assignment(&self, value: f64) -> String {
-        format!("{}={}{}", self.key, precise_number(value), self.unit.map_or("", |_| "s"))
+    /// The value that it has in a scenario.
+    pub(crate) fn value_in(&self, scenario: &Scenario) -> Option<f64> {
+        if let Some(parameter) = scenario.parameters.iter().find(|one| one.name == self.key) {
+            return Some(Change::of_parameter(parameter, parameter.value?).value);
+        }
+        if self.key == scenario.timeout_key().path && scenario.has_plain_timeout() {
+            return Some(stated_timeout(scenario).seconds());
+        }
+        value_of(scenario, &self.key).map(|(value, _)| value)
     }
 }
 
+/// A new value for a key or a parameter. The fields mean the same as in [`Axis`].
+#[derive(Clone)]
+pub(crate) struct Change {
+    pub key: String,
+    unit: Option<f64>,
+    pub value: f64,
+}
+
+impl Change {
+    /// `number` is the value as the real system counts it.
+    pub(crate) fn of_parameter(parameter: &Parameter, number: f64) -> Change {
+        let unit = parameter.unit.map(Span::seconds);
+        let value = without_float_error(number * unit.unwrap_or(1.0));
+        Change { key: parameter.name.clone(), unit, value }
+    }
+
+    /// The value as the real system counts it.
+    pub(super) fn in_own_unit(&self) -> f64 {
+        without_float_error(self.value / self.unit.unwrap_or(1.0))
+    }
+
+    /// Whether a scenario has this value. `None` if it is not about a parameter.
+    pub(super) fn holds_in(&self, scenario: &Scenario) -> Option<bool> {
+        let parameter = scenario.parameters.iter().find(|one| one.name == self.key)?;
+        // The low precision ignores errors of floating-point arithmetic.
+        Some(parameter.value? as f32 == self.in_own_unit() as f32)
+    }
+
+    /// The argument of `--set`, such as `detector.timeout=2.5s`.
+    pub(super) fn assignment(&self) -> String {
+        format!("{}={}{}", self.key, precise_number(self.value), self.unit.map_or("", |_| "s"))
+    }
+}
+
+/// Whether people would choose a value: 12, 25, 38 or 55, but not 23 or 57.
+pub(super) fn is_round(value: f64) -> bool {
+    let digits = leading_digits(value);
+    digits.is_multiple_of(50) || digits < 200 || digits < 400 && digits.is_multiple_of(20)
+}
+
 /// Removes the errors of floating-point arithmetic.
-pub(crate) fn without_float_error(value: f64) -> f64 {
+fn without_float_error(value: f64) -> f64 {
     (value * 1e9).round() / 1e9
 }
 

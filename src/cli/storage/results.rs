@@ -110,7 +110,7 @@ fn report_of_runs(
         journal,
         is_read_only: true,
         shown_metrics: metrics,
-        detail: Detail::Charts,
+        detail: Detail::Sections,
         ..Workspace::new(session)
     };
     Job::prepare(request, session)?.execute(&mut workspace)

@@ -141,16 +141,6 @@ fn every_scenario_that_is_no_preset_can_be_swept_by_interval_and_timeout() {
 }
 
 #[test]
-fn tune_can_keep_the_interval_of_a_preset_by_its_short_name() {
-    let [short, own] = ["interval", "heartbeat.interval.ms"].map(|key| {
-        let tune = ["tune", "kafka-consumer", "--nodes", "3", "--detect", "30s", "--keep", key];
-        hbsim_ok(&[&tune[..], &["--in", "quiet", "--over", "session.timeout.ms=20000"]].concat())
-            .stdout
-    });
-    assert_eq!(short, own);
-}
-
-#[test]
 fn every_way_to_change_the_size_keeps_the_regions() {
     let messages = |arguments: &[&str]| {
         let table = CsvTable::parse(

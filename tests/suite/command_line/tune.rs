@@ -11,12 +11,12 @@ fn tune(arguments: &str) -> ProgramOutput {
     hbsim(&format!("tune {arguments}").split(' ').collect::<Vec<_>>())
 }
 
-/// The result as JSON. The exit code must be 0 exactly if it has a recommendation.
+/// The result as JSON. With goals, the exit code must be 0 exactly if it has a recommendation.
 fn result(arguments: &str) -> Value {
     let output = tune(&format!("{arguments} --format json"));
     let result: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
-    assert_eq!(output.code, Some(result["recommendation"].is_null().into()), "{arguments}");
-    assert_ne!(result["recommendation"].is_null(), result["best"].is_null(), "{arguments}");
+    let is_missed = result["verdict"].is_string() && result["recommendation"].is_null();
+    assert_eq!(output.code, Some(is_missed.into()), "{arguments}");
     result
 }
 
@@ -25,8 +25,8 @@ fn a_recommendation_has_settings_to_paste_and_limits_that_meet_the_goals() {
     let result = result("kafka-consumer --nodes 20 --detect 40s --survive pause=20s");
     assert_eq!(result["conditions"], "in a cloud zone");
     let recommendation = &result["recommendation"];
-    assert_eq!([&recommendation["interval"], &recommendation["timeout"]], ["3s", "38s"]);
-    assert!(recommendation["settings"].to_string().contains("session.timeout.ms=38000"));
+    assert_eq!([&recommendation["interval"], &recommendation["timeout"]], ["3s", "35s"]);
+    assert!(recommendation["settings"].to_string().contains("session.timeout.ms=35000"));
 
     let detection = &recommendation["detection"];
     let [low, value, high] = ["low", "value", "high"].map(|key| detection[key].as_f64());
@@ -42,8 +42,8 @@ fn without_a_recommendation_the_missed_goal_and_a_way_out_are_named() {
         result(&format!("kafka-consumer --nodes 60 --detect {detect}s --survive pause=30s"))
     };
     let impossible = tune(25.0);
-    assert_eq!(impossible["faster"]["misses"], json!(["survival"]));
-    let slower = impossible["slower"]["detection"]["high"].as_f64().expect("a slower setting");
+    assert_eq!(impossible["quick"]["misses"], json!(["survival"]));
+    let slower = impossible["tolerant"]["detection"]["high"].as_f64().expect("a slower setting");
     assert!(tune(slower.ceil())["recommendation"].is_object());
 }
 
@@ -51,32 +51,19 @@ fn without_a_recommendation_the_missed_goal_and_a_way_out_are_named() {
 #[ignore = "long: run by .ci/all"]
 fn goals_that_are_not_shown_are_not_met() {
     assert_not_met(&[
-        ("etcd-lease --nodes 3 --survive 60s --keep interval", "within the limits of --keep"),
-        (
-            "patroni --survive 60s --keep retry_timeout",
-            "Option: ttl=150 and retry_timeout=70 would",
-        ),
         ("kubernetes-node --nodes 20 --detect 30s --survive pause=10s", "HTTP/2"),
-        ("patroni --detect 3s", "Option: accept a detection time of"),
-        ("kubernetes-node --nodes 20 --detect 2s", "Option: accept a detection time of"),
+        ("patroni --detect 3s", "accepts no ttl below 20"),
+        ("kubernetes-node --nodes 20 --detect 2s", "shorter times are risky or do not help"),
     ]);
 }
 
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn no_goal_is_met_if_heartbeats_do_not_get_through() {
-    assert_not_met(&[
-        (
-            "first --survive 1s --set cluster.capacity.per_message=1s --nodes 30 --keep \
-             interval",
-            "than the monitor can process",
-        ),
-        (
-            "first --nodes 30 --detect 10s --set network.loss=1.0 --over \
-             topology.interval=1s",
-            "a node is marked down for",
-        ),
-    ]);
+    assert_not_met(&[(
+        "first --nodes 30 --detect 10s --set network.loss=1.0",
+        "a node is marked down for",
+    )]);
 }
 
 #[test]
@@ -86,20 +73,15 @@ fn an_overloaded_monitor_gets_an_interval_that_leaves_it_idle_time() {
     assert!(found["messages_per_s"].as_f64().is_some_and(|load| load < 0.99), "{found}");
 }
 
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn an_option_that_is_both_the_fastest_and_the_safe_one_is_named_once() {
-    let text = tune("kubernetes-node --nodes 20 --detect 30s --survive outage=20s").stdout;
-    assert_eq!(text.matches("Option:").count(), 1, "{text}");
-}
-
 /// Each row has the arguments, and words of the reason.
 fn assert_not_met(rows: &[(&str, &str)]) {
     for (arguments, reason) in rows {
         let output = tune(arguments);
         let text = output.stdout.replace('\n', " ");
         assert!(
-            output.code == Some(1) && text.starts_with("No ") && text.contains(reason),
+            output.code == Some(1)
+                && text.starts_with("hbsim has found no ")
+                && text.contains(reason),
             "{arguments}\n{text}{}",
             output.stderr
         );
@@ -108,13 +90,12 @@ fn assert_not_met(rows: &[(&str, &str)]) {
 
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn the_rule_changes_as_little_as_the_goals_require() {
+fn the_series_of_an_own_scenario_scales_the_timeout_and_if_necessary_the_interval() {
     for (rule, options, interval, timeout) in [
         ("settings that meet the goals stay", "--detect 20s --survive 2s", "5s", "15s"),
         ("the interval stays, and 20 % are a margin", "--detect 80s --survive 30s", "5s", "60s"),
         ("the timeout covers three heartbeats", "--detect 10s", "2.5s", "8s"),
         ("without a goal for speed, the timeout is just long enough", "--survive 18s", "5s", "32s"),
-        ("only a goal for messages lengthens the interval", "--messages <4/s", "8s", "24s"),
         (
             "settings of --set that meet the goals stay",
             "--detect 10s --set topology.interval=4s --set detector.misses=1",
@@ -122,18 +103,7 @@ fn the_rule_changes_as_little_as_the_goals_require() {
             "4s",
         ),
         ("otherwise they change", "--detect 10s --set detector.misses=4", "2.5s", "8s"),
-        (
-            "a value of --keep stays",
-            "--detect 10s --set detector.misses=4 --keep misses",
-            "1s",
-            "4s",
-        ),
-        (
-            "--over limits the values",
-            "--detect 10s --over topology.interval=1s..2s,detector.misses=3,4,9",
-            "2s",
-            "8s",
-        ),
+        ("near goals need more heartbeats", "--detect 10s --survive 6s", "1.5s", "9s"),
     ] {
         let found = &result(&format!("first --nodes 30 --in zone {options}"))["recommendation"];
         assert_eq!([&found["interval"], &found["timeout"]], [interval, timeout], "{rule}");
@@ -182,7 +152,11 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
             "kubernetes-leader-election --survive outage=60s",
             "Use leader-elect-lease-duration=75s and leader-elect-renew-deadline=70s.",
         ),
-        ("docling-project/docling-jobkit#102", worker, "A failed node is detected within 8"),
+        (
+            "docling-project/docling-jobkit#102",
+            worker,
+            "With your settings, a failure is detected within 8",
+        ),
         (
             "aio-libs/aiokafka#848",
             "kafka-consumer --nodes 2 --survive stall=7m --set max_poll_records=500 --set \
@@ -214,11 +188,11 @@ fn a_stall_and_a_pause_each_get_the_setting_that_helps() {
     let poll = "max.poll.interval.ms=500s";
     let session = "session.timeout.ms=500s";
     for (goals, changes) in [
-        ("--survive 7m", json!([session, "max.poll.interval.ms=500000"])),
+        ("--survive 7m", json!([session, poll])),
         ("--survive 60s", json!(["session.timeout.ms=70s"])),
         ("--survive stall=7m", json!([poll])),
         // Some clients refuse a session that is longer than the limit for polls.
-        ("--survive outage=7m", json!([session, "max.poll.interval.ms=500000"])),
+        ("--survive outage=7m", json!([session, poll])),
         ("--survive stall=7m --detect 20s", json!(["session.timeout.ms=19s", poll])),
     ] {
         let result = result(&format!("kafka-consumer --nodes 2 --in quiet {goals}"));
@@ -235,11 +209,6 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
         [
             (
                 "kubernetes-liveness --nodes 3 --survive stall=21s",
-                "timeoutSeconds=6",
-                "timeoutSeconds: 6",
-            ),
-            (
-                "kubernetes-liveness --nodes 3 --survive stall=21s --keep timeoutSeconds",
                 "failureThreshold=4",
                 "failureThreshold: 4",
             ),
@@ -289,26 +258,11 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
     }
 }
 
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn a_kept_value_that_misses_a_goal_is_named_as_an_option() {
-    let result = result(
-        "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive 20s --keep \
-         session.timeout.ms",
-    );
-    assert!(
-        result["answer"]
-            .as_str()
-            .is_some_and(|text| text.starts_with("No setting within the limits of --keep"))
-    );
-    assert_eq!(result["excluded"]["timeout"], "30s");
-}
-
 /// A heartbeat every 5 s and a timeout of 15 s survive anything below 10 s.
 #[test]
 fn without_goals_the_current_settings_are_reviewed() {
     let result = result("first --nodes 30");
-    assert!(result["kept"] == true && result["recommendation"] == result["current"]);
+    assert!(result["verdict"].is_null() && result["recommendation"].is_null());
     for key in ["survives_pause_s", "survives_outage_s"] {
         assert!((9.0..10.0).contains(&result["current"][key].as_f64().expect(key)), "{result}");
     }
@@ -339,8 +293,8 @@ fn the_answer_says_what_it_rests_on() {
             0,
             "leaves out the partition in faults.0, which occurs only once",
         ),
-        ("bfd --nodes 2 --survive stall=1m".to_owned(), 0, "heartbeats go on during a stall"),
-        ("cockroachdb --nodes 3 --detect 5s".to_owned(), 0, "with a margin of 20 %"),
+        ("bfd --nodes 2 --survive stall=1m".to_owned(), 0, "A stall counts as a pause"),
+        ("cockroachdb --nodes 3 --detect 5s".to_owned(), 0, "meets the goal in the model."),
         ("cockroachdb --nodes 3 --detect 6.5s".to_owned(), 0, "a margin below 20 %"),
         (
             "patroni --set failsafe_mode=true --detect 1m".to_owned(),
@@ -353,10 +307,10 @@ fn the_answer_says_what_it_rests_on() {
             "hbsim cannot tell",
         ),
         ("haproxy --nodes 2 --set downinter=500ms".to_owned(), 0, "downinter is not simulated"),
-        ("haproxy --nodes 2 --keep inter,fall --detect 1s".to_owned(), 1, "No advisable setting"),
+        ("haproxy --nodes 2 --detect 1s".to_owned(), 1, "no advisable setting"),
     ] {
         let output = tune(&arguments);
-        let answer = output.stdout.split("\n\n").next().unwrap_or_default().replace('\n', " ");
+        let answer = output.stdout.replace('\n', " ");
         assert!(
             output.code == Some(code) && answer.contains(part),
             "{arguments}\n{answer}{}",
@@ -430,12 +384,12 @@ fn a_silence_in_a_log_rules_out_a_shorter_timeout() {
         ("--gc", (0..3590).step_by(10).map(pause).collect::<String>() + stall, "a pause of 12 s"),
     ] {
         fs::write(&file, log).expect("the log can be written");
-        let goals = "--detect 10s --over session.timeout.ms=9500";
+        let goals = "--detect 10s";
         let result = result(&format!(
             "kafka-consumer --nodes 5 --in quiet {goals} {option} {}",
             utf8(&file)
         ));
-        assert_eq!(result["faster"]["misses"], json!(["survival"]), "{result}");
+        assert_eq!(result["quick"]["misses"], json!(["survival"]), "{result}");
         assert!(result["answer"].as_str().is_some_and(|text| text.contains(cause)), "{result}");
     }
 }
@@ -449,24 +403,41 @@ fn with_any_goal_the_longest_logged_pause_must_be_survived() {
     let log = [(60, 20), (600, 12_000), (3600, 300)].map(pause).concat();
     fs::write(&file, log).expect("the log can be written");
 
-    for (goal, timeout, is_named) in [
-        ("--seed 1", "6s", false),
-        ("--messages 1000/s", "16s", true),
-        ("--survive outage=5s", "16s", true),
-        ("--survive pause=5s", "16s", true),
-        ("--survive pause=20s", "25s", false),
+    for (goal, timeout, words) in [
+        ("--seed 1", Value::Null, "do not survive a replay"),
+        ("--survive outage=5s", json!("30s"), "and 2.1 times their longest pause (12 s)"),
+        ("--survive pause=5s", json!("30s"), "and 2.1 times"),
+        ("--survive pause=30s", json!("40s"), "and 3 times"),
+        ("--detect 22s", json!("20s"), "and only 1.3 times"),
     ] {
         let cluster = "kafka-consumer --nodes 4 --set session.timeout.ms=6000 --in quiet";
         let result = result(&format!("{cluster} --gc {} {goal}", utf8(&file)));
-        assert_eq!(result["recommendation"]["timeout"], timeout, "{goal}");
         let answer = result["answer"].as_str().expect("a text");
-        assert_eq!(answer.contains("The logs have a pause of 12 s"), is_named, "{answer}");
+        assert!(
+            result["recommendation"]["timeout"] == timeout && answer.contains(words),
+            "{goal}: {answer}"
+        );
+    }
+}
+
+#[test]
+fn only_a_recommendation_is_written_as_a_scenario() {
+    for (options, verdict, is_written) in [
+        ("--survive stall=7m", json!("met"), true),
+        ("--survive stall=7m --set group.instance.id=a", json!("unknown"), false),
+        ("--survive 20s --detect 10s", json!("not_met"), false),
+        ("--seed 1", Value::Null, false),
+    ] {
+        let out = scratch("tune-written").join("out");
+        let result = result(&format!("kafka-consumer --nodes 4 {options} --out {}", utf8(&out)));
+        assert_eq!(result["verdict"], verdict, "{options}");
+        assert_eq!(out.join("recommended.toml").exists(), is_written, "{options}");
     }
 }
 
 /// A late heartbeat delays a detection by up to 3 s, so the p99 is hard to estimate.
 #[test]
-fn a_goal_that_can_be_met_is_met_in_spite_of_heavy_jitter() {
+fn a_quick_enough_setting_is_found_in_spite_of_heavy_jitter() {
     let reply = |number: u32| {
         // The golden ratio spreads the shares evenly. The tail is that of a Pareto distribution.
         let milliseconds = (20.0 / (f64::from(number) * 0.618_033_988_7).fract()).min(3000.0);
@@ -478,5 +449,6 @@ fn a_goal_that_can_be_met_is_met_in_spite_of_heavy_jitter() {
         "measured-network --nodes 20 --in quiet --detect 3s --ping {}",
         utf8(&file)
     ));
-    assert_eq!(result["recommendation"]["detection"]["met"], true, "{result}");
+    // No setting that is so quick also survives the slowest replies of the log.
+    assert_eq!(result["quick"]["detection"]["met"], true, "{result}");
 }

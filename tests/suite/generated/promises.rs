@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use crate::program::hbsim_with_input;
 
 /// Most scenarios get a review, which is the first step of every search, too.
-const GOALS: [&str; 3] = ["--detect 12s", "--survive 6s", "--messages 5/s"];
+const GOALS: [&str; 2] = ["--detect 12s", "--survive 6s"];
 /// So many scenarios share these goals. The number has no divisor in common with that of the
 /// topologies.
 const SCENARIOS_PER_GOALS: usize = 11;
@@ -161,8 +161,14 @@ fn recommendation_for(generated: &Generated, goal: &[&str]) -> Option<Recommenda
     if answer["recommendation"].is_null() && !goal.is_empty() {
         assert_no_timeout_meets(&generated, goal);
     }
-    let recommendation = Recommendation { generated, json: answer["recommendation"].clone() };
+    let recommendation = Recommendation { generated, json: promised_in(&answer) };
     recommendation.json.is_object().then_some(recommendation)
+}
+
+/// The recommendation, or the reviewed setting if the cluster works with it.
+pub(super) fn promised_in(answer: &Value) -> Value {
+    let is_review = answer["verdict"].is_null() && answer["current"]["problem"].is_null();
+    answer[if is_review { "current" } else { "recommendation" }].clone()
 }
 
 /// With conditions of its own, `tune` adds no built-in ones.
@@ -184,11 +190,10 @@ fn tune(generated: &Generated, goal: &[&str]) -> Value {
 /// Reviews a grid of timeouts, without any search.
 fn assert_no_timeout_meets(generated: &Generated, goal: &[&str]) {
     for other in GRID.iter().filter_map(|keys| generated.changed(&[], keys)) {
-        let review = &tune(&other, &[])["recommendation"];
+        let review = promised_in(&tune(&other, &[]));
         let number = |value: &Value| value.as_f64().unwrap_or(f64::INFINITY);
         let is_met = match goal {
             ["--detect", "12s"] => number(&review["detection"]["high"]) < 12.0,
-            ["--messages", _] => number(&review["messages_per_s"]) < 4.9,
             _ => [PAUSE, STALL, OUTAGE].iter().all(|(name, _)| number(&review[name]) > 6.0),
         };
         assert!(!is_met || review["warnings"] != json!([]), "{goal:?} is met by {review}");

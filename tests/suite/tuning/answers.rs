@@ -108,7 +108,7 @@ fn a_check_that_cannot_see_a_pause_gets_a_warning() {
 #[ignore = "long: run by .ci/all"]
 fn a_stall_stops_the_heartbeats_unless_the_scenario_says_otherwise() {
     assert_answer(CHECK, "tune - --survive stall=3m", 0, "Use a timeout of");
-    assert_answer(CHECK, "tune - --survive stall=1m", 0, "a stall is taken to stop the heartbeats");
+    assert_answer(CHECK, "tune - --survive stall=1m", 0, "A stall counts as a pause");
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn trials_begin_after_the_first_push_pull() {
          gossip_wan.suspicion_mult=38 --set gossip_wan.retransmit_mult=3 --set \
          conditions={name='calm'}",
         0,
-        "killed or switched off 242 s",
+        "detected within 24",
     );
     // A push-pull also spreads a refutation. With a pause of 3 s, 3000 plain runs have 18 false
     // positives before the first push-pull, and one after it. Early trials missed the goal.
@@ -139,7 +139,7 @@ fn trials_begin_after_the_first_push_pull() {
         "",
         "tune memberlist-lan --nodes 8 --set gossip_lan.suspicion_mult=40 --survive 3s",
         0,
-        "Keep your settings.",
+        "does not reproduce a failure",
     );
     // With a pause of 9 s, 1000 plain runs have two false positives. Trials only survived 5.2 s
     // when the pauses of one run were spread over a push-pull interval.
@@ -186,16 +186,31 @@ fn answers_agree_with_the_real_servers() {
         "tune haproxy --nodes 3 --set option=httpchk --set inter=3s --set fastinter=1s --set \
          timeout_check=15s --detect 20s",
         0,
-        "20 s: met 50 s",
+        "instead of 50",
     );
 }
 
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn settings_are_only_changed_if_that_is_needed_and_helps() {
-    assert_answer("", "tune rabbitmq --nodes 10 --survive outage=20s", 0, "Keep your settings");
+    assert_answer(
+        "",
+        "tune rabbitmq --nodes 10 --survive outage=20s",
+        0,
+        "does not reproduce a failure",
+    );
     assert_answer("", "tune etcd-raft --nodes 2 --survive 60s", 1, "no leader is elected");
-    assert_answer("", "tune consul-check --nodes 10 --in rack --detect 10s", 0, "10 s: met");
-    assert_answer("", "tune cascade --in quiet --survive 10s", 0, "Use topology.probe_timeout=");
-    assert_answer("", "tune rolling-restart --in quiet --detect 10s", 0, "Keep your settings");
+    assert_answer(
+        "",
+        "tune consul-check --nodes 10 --in rack --detect 10s",
+        0,
+        "That meets the goal",
+    );
+    assert_answer("", "tune cascade --in quiet --survive 10s", 0, "Use a timeout of");
+    assert_answer(
+        "",
+        "tune rolling-restart --in quiet --detect 10s",
+        0,
+        "Your settings meet the goal",
+    );
 }

@@ -32,10 +32,6 @@ hbsim_base::table! {
 impl Keyword for PauseScope {}
 
 impl Pause {
-    pub(super) fn of_process(schedule: FaultSchedule) -> Pause {
-        Pause { schedule, scope: PauseScope::Process, on_resume: None }
-    }
-
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         if self.scope.halts(ProcessPart::Application) {
             context.restrict_to_applications(&mut self.schedule.nodes, table);

@@ -4,6 +4,7 @@
 //! For example, a log with a `period` of 60 min has a pause at minute 10. A node that starts at an
 //! `offset` of 45 min into the log is paused at minutes 25, 85, 145 and so on of the run.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use hbsim_base::config::{TableReader, default, optional, required};
@@ -107,6 +108,24 @@ impl Replay {
     pub fn rate_of_each_event(&self, cluster: &Cluster) -> Option<f64> {
         let nodes = f64::from(self.nodes.size(cluster));
         (!self.events.is_empty()).then(|| nodes / self.period.seconds())
+    }
+
+    /// The events of the log as effects on any one node, except for packet loss.
+    pub fn silences_and_delays(&self) -> Vec<(Range<Span>, FaultEffect)> {
+        let mut events = Vec::new();
+        for event in &self.events {
+            let effect = match event.kind {
+                ReplayKind::Outage => FaultEffect::outage(),
+                ReplayKind::Pause => FaultEffect::pause(PauseScope::Process),
+                // Each direction gets half of it.
+                ReplayKind::Latency => {
+                    FaultEffect::delay(event.latency.unwrap_or_default().fraction(0.5))
+                }
+                ReplayKind::Loss => continue,
+            };
+            events.push((event.at..event.at + event.r#for, effect));
+        }
+        events
     }
 
     /// The replays of the whole log, as if each were one incident.

@@ -58,7 +58,7 @@ hbsim_base::table! {
 
         /// Which part of a node sends heartbeats and answers probes. If the application does, a
         /// stall or a hang stops them.
-        pub(crate) heartbeats_by: NodePart = default(NodePart::Process),
+        pub heartbeats_by: Option<NodePart> = optional().or("`\"process\"`"),
 
         /// How fast each machine processes messages.
         pub capacity: Option<Capacity> = optional().misnamed("processing_time"),
@@ -126,7 +126,7 @@ impl ClusterConfig {
     pub(super) fn for_topology(&self) -> TopologyReadContext<'_> {
         TopologyReadContext {
             regions: &self.regions,
-            heartbeats_by: self.heartbeats_by,
+            heartbeats_by: self.heartbeats_by.unwrap_or(NodePart::Process),
             capacity: self.capacity,
             ..TopologyReadContext::of(Some(self.node_count()))
         }

@@ -22,7 +22,7 @@ pub struct DeclaredKey {
 }
 
 /// These tables mostly repeat the keys of others, or are for the authors of presets.
-const RARELY_MEANT: [&str; 4] = ["conditions", "parameters", "rules", "not_simulated"];
+const RARELY_MEANT: [&str; 5] = ["samples", "conditions", "parameters", "rules", "not_simulated"];
 
 /// All keys of a scenario. Those that people usually mean come first.
 pub static ALL_KEYS: LazyLock<Vec<DeclaredKey>> = LazyLock::new(|| {

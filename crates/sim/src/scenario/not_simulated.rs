@@ -18,7 +18,8 @@ hbsim_base::table! {
         pub(super) names: Vec<Description> = optional::<Vec<Description>>().such_as("[\"downinter\"]")
             => names.unwrap_or_default(),
         /// Which results would be different with it.
-        pub(super) affects: Option<Affected> = optional(),
+        pub(super) affects: Affected = optional::<Affected>().or("`\"verdicts\"` with `names`, or else `\"nothing\"`")
+            => affects.unwrap_or(if names.is_empty() { Affected::Nothing } else { Affected::Verdicts }),
         /// What the real system does, or what to set instead.
         pub(super) note: Description = required("it only delays the first probe"),
         /// Those of them that the user has set.
@@ -43,8 +44,8 @@ pub enum Affected {
     Restarts,
     /// Those for clients, because more must happen after a verdict until requests succeed.
     Recovery,
-    /// The limits of `tune`, because a shorter fault has harmed the real system, or may do so.
-    Survival,
+    /// None, for the reason that the note gives.
+    Nothing,
 }
 
 impl Keyword for Affected {}
@@ -86,7 +87,7 @@ impl NotSimulated {
 pub(super) fn omissions(scenario: &Scenario, has_restart_loop: bool) -> Vec<Omission> {
     let mut omissions = Vec::new();
     for entry in &scenario.not_simulated {
-        let Some(affects) = entry.affects else { continue };
+        let affects = entry.affects;
         let mut faults = scenario.own_faults().iter();
         let (is_relevant, subject) = match affects {
             Affected::Verdicts => (true, "The detection"),
@@ -102,8 +103,7 @@ pub(super) fn omissions(scenario: &Scenario, has_restart_loop: bool) -> Vec<Omis
             ),
             Affected::Restarts => (has_restart_loop, "The loop"),
             Affected::Recovery => (scenario.clients.is_some(), "The recovery"),
-            // This only concerns the limits that `tune` finds.
-            Affected::Survival => continue,
+            Affected::Nothing => continue,
         };
 
         // Behaviour that is left out always matters, but a setting only if the user has given it.

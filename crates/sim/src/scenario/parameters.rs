@@ -49,10 +49,12 @@ hbsim_base::table! {
         pub name: String = required::<Description>("session.timeout.ms") => name.0,
         /// Whether `hbsim tune` varies it as the interval or as the timeout.
         pub role: Option<ParameterRole> = optional(),
+        /// In which direction `hbsim tune` changes it before the interval and the timeout.
+        pub series: Option<SeriesDirection> = optional(),
         /// What the number 1 means, if it is a duration.
         pub unit: Option<Span> = optional().above(0),
         /// Its default in the system. With 0, it is off while the scenario lacks its keys.
-        pub(crate) default: f64 = required("45000"),
+        pub default: f64 = required("45000"),
         /// `hbsim tune` tries multiples of this. Only these are valid, unless its `line` has a
         /// unit.
         pub step: f64 = config::default(1.0).above(0),
@@ -69,7 +71,7 @@ hbsim_base::table! {
         #[serde(skip_serializing_if = "Vec::is_empty")]
         sets: Vec<DependentKey> = config::default(Vec::new()),
         /// The value that `hbsim tune` gives it when it changes a parameter in this formula.
-        follows: Option<Formula> = optional().such_as("ttl / 3"),
+        pub follows: Option<Formula> = optional().such_as("ttl / 3"),
         /// Its line in the configuration of the system. `{}` stands for the number.
         line: Description = required("session.timeout.ms={}"),
         /// Where this line belongs.
@@ -94,6 +96,20 @@ pub enum ParameterRole {
 }
 
 impl Keyword for ParameterRole {}
+
+/// A side of a series of settings, as seen from the defaults.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SeriesDirection {
+    /// Towards quicker settings.
+    Down,
+    /// Towards more tolerant ones.
+    Up,
+    /// Both ways.
+    Both,
+}
+
+impl Keyword for SeriesDirection {}
 
 hbsim_base::table! {
     /// A key that is calculated again when a parameter in its formula is set.
@@ -212,12 +228,6 @@ impl Parameter {
         self.name.replace(' ', "_")
     }
 
-    /// Whether these names include its own, or that of a key from which it is calculated.
-    pub(super) fn is_one_of(&self, names: &[&str]) -> bool {
-        names.contains(&&*self.name)
-            || self.equals.paths.iter().any(|path| names.contains(&&*path.steps.join(".")))
-    }
-
     /// Whether it is nothing but another name for this key.
     pub fn stands_for(&self, key: &str) -> bool {
         self.equals.as_path().is_some_and(|path| path == key)
@@ -230,7 +240,7 @@ impl Parameter {
 
     /// Its value, if the real system can be given it. A parameter without a unit must be a multiple
     /// of its `step`, but keys that were set directly can amount to 2.5 retries, for example.
-    pub(super) fn usable_value(&self) -> Option<f64> {
+    pub fn usable_value(&self) -> Option<f64> {
         self.value.filter(|value| self.unit.is_some() || is_multiple(*value, self.step))
     }
 
@@ -354,14 +364,14 @@ fn names(parameters: &[Parameter]) -> String {
     parameters.iter().map(|parameter| parameter.name.as_str()).collect::<Vec<_>>().join(", ")
 }
 
-/// The names and the new values of the parameters that follow these changed ones.
+/// The parameters that follow these changed ones, with their new values.
 pub(super) fn following_parameters<'a>(
     scenario: &'a Scenario,
     changed: &[(&str, f64)],
-) -> Vec<(&'a str, f64)> {
+) -> Vec<(&'a Parameter, f64)> {
     let mut values = ParameterValues::of(&scenario.parameters);
     let new_value =
-        |name: &str| changed.iter().find(|(changed, _)| *changed == name).map(|(_, value)| *value);
+        |name: &str| changed.iter().rfind(|(changed, _)| *changed == name).map(|(_, value)| *value);
     let mut changed_names = Vec::new();
     for parameter in &scenario.parameters {
         if let Some(value) = new_value(&parameter.name) {
@@ -381,7 +391,7 @@ pub(super) fn following_parameters<'a>(
             && let Some(value) = parameter.number_of(&result)
             && Some(value) != parameter.value
         {
-            following.push((parameter.name.as_str(), value));
+            following.push((parameter, value));
         }
     }
     following

@@ -124,8 +124,18 @@ pub(super) fn read_scenario(
     // which can be suggested for a misspelled one.
     table.entry("sweep");
 
-    let ScenarioKeys { name, about, notice, r#try, evidence, seed, duration, warmup, replications } =
-        keys?;
+    let ScenarioKeys {
+        name,
+        about,
+        notice,
+        r#try,
+        evidence,
+        samples,
+        seed,
+        duration,
+        warmup,
+        replications,
+    } = keys?;
     let scenario = Scenario {
         name,
         about: about.0,
@@ -151,6 +161,7 @@ pub(super) fn read_scenario(
         parameters,
         rules,
         not_simulated,
+        samples,
         files: Vec::new(),
         side_effects: document.notes.clone(),
         left_out: document.left_out.clone(),

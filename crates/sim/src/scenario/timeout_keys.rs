@@ -47,19 +47,18 @@ pub(super) fn timeout_key(scenario: &Scenario) -> SearchKey {
 /// The arguments of `--set` for a timeout that consists of several keys: misses and a margin,
 /// or both ends of an election timeout. `None` if it is enough to set `key`.
 ///
-/// The key `detector.margin` stands for the whole timeout, unless `margin_is_literal`. Misses are
+/// The key `detector.margin` stands for the whole timeout. Misses are
 /// counted in units of `interval`, which defaults to that of the scenario.
 pub(super) fn keys_of_timeout(
     scenario: &Scenario,
     key: &str,
     timeout: Span,
     interval: Option<Span>,
-    margin_is_literal: bool,
 ) -> Option<Vec<String>> {
     let counts_misses =
         scenario.detector.kind.implementation().timeout_key() == TimeoutKey::MissesAndMargin;
     match (key, scenario.topology_model().detection) {
-        (MISSES_AND_MARGIN, _) if counts_misses && !margin_is_literal => {
+        (MISSES_AND_MARGIN, _) if counts_misses => {
             let interval = interval.unwrap_or(scenario.heartbeat_timing().interval);
             let misses = timeout.nanos().checked_div(interval.nanos()).unwrap_or(0);
             let margin = in_one_unit(timeout - interval.times(misses));

@@ -16,7 +16,9 @@ use hbsim_engine::monitoring::VerdictPolicy;
 use hbsim_engine::topologies::TopologyConfig;
 use serde::Serialize;
 
-use super::{ClusterConfig, Conditions, Expectation, NetworkConfig, NotSimulated, Parameter, Rule};
+use super::{
+    ClusterConfig, Conditions, Expectation, NetworkConfig, NotSimulated, Parameter, Rule, Samples,
+};
 
 // `cluster.rs` explains the syntax of `table!`.
 hbsim_base::table! {
@@ -33,6 +35,8 @@ hbsim_base::table! {
         pub r#try: Description = default(Description::default()),
         /// What the preset of a real system is based on, such as `"measured against etcd 3.4.23"`.
         pub evidence: Description = default(Description::default()),
+        /// What trials with that system have shown.
+        pub samples: Option<Samples> = optional(),
         /// The seed of all random numbers. The same seed gives the same result on every machine.
         pub seed: u64 = default(1),
         /// The simulated time of each run.

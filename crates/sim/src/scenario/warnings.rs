@@ -16,7 +16,7 @@ use super::unused_links::unused_link_warnings;
 /// Settings without effect, and the broken rules of a preset.
 pub(super) fn warnings(scenario: &Scenario) -> Vec<String> {
     let mut warnings = [notes(scenario), scenario.traps()].concat();
-    warnings.extend(scenario.notes_on_ignored_settings());
+    warnings.extend(scenario.notes_on_ignored_settings(|_| true));
     warnings.extend(scenario.left_out_text());
     warnings
 }
@@ -151,7 +151,9 @@ fn keys_without_effect(scenario: &Scenario) -> Vec<String> {
             "`timeout` replaces the shortest time of a suspicion that `suspicion_mult` gives",
         );
     }
-    if scenario.members.heartbeats_by.is_kernel() && process.host_message.is_none() {
+    if scenario.members.heartbeats_by.is_some_and(|part| part.is_kernel())
+        && process.host_message.is_none()
+    {
         warnings.push(
             "a host or a machine only answers the probes of `pull`, so the process handles the \
              heartbeats here; for heartbeats that go on during a pause, write \

@@ -102,30 +102,23 @@ def tune(
     *,
     detect: str | timedelta | None = None,
     survive: str | timedelta | None = None,
-    messages: str | None = None,
-    keep: str | Iterable[str] | None = None,
-    over: Changes | None = None,
     **options: Unpack[Options],
 ) -> Results:
     """Reviews the interval and the timeout, and recommends others if they miss a goal.
 
     hbsim.tune("kafka-consumer", detect="< 90s", survive="pause 30s")
 
-    The column `setting` names the rows, such as "recommendation" and "current". If no setting meets all goals, there
-    is no recommendation, and `missed_goal` is true. `changes` are the settings that you have.
+    The column `setting` names the rows, such as "recommendation", "current" and "defaults". If no setting meets all
+    goals, there is no recommendation, and `missed_goal` is true. `changes` are the settings that you have.
 
     `survive` is a duration, or names the fault: "stall 7m" of the application, "pause 30s" of the whole process,
-    "outage 10s" of the network, or "start 45s". Cells that were not simulated are empty.
+    "outage 10s" of the network, "slow 3s" or "start 45s". Cells that were not simulated are empty.
 
-    The chosen setting also has the `false_positives` of one plain run, which measured `simulated_s` seconds. To count
-    rare ones, use `sweep` with a long duration.
-
-    `keep` names settings that must not change. `over` limits the search: {"topology.interval": "1s..5s"}.
+    Your setting and the recommendation also have the `false_positives` of one plain run of `simulated_s` seconds.
+    To count rare ones, use `sweep` with a long duration.
     """
     arguments = command("tune", [scenario], changes, options, Options)
-    arguments += option("--detect", detect)
-    arguments += option("--survive", survive) + option("--messages", messages)
-    arguments += option("--keep", keep, may_be_empty=True) + assignments("--over", over, as_lists=True)
+    arguments += option("--detect", detect) + option("--survive", survive)
     return simulate(arguments, options, main_table="settings")
 
 

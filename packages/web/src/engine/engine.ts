@@ -105,5 +105,3 @@ export class Engine {
 export const quick = new Engine();
 /** For statistics, searches and large clusters. */
 export const slow = new Engine();
-/** For what only adds to a slow answer. It runs on another core meanwhile. */
-export const beside = new Engine();

@@ -34,7 +34,7 @@ export type Request =
   | { replay: { scenario: ScenarioInput; window?: number[] } }
   | { run: { scenario: ScenarioInput } }
   | { sweep: { scenario: ScenarioInput; axes?: Assignment[] } }
-  | { tune: { scenario: ScenarioInput; curves?: boolean } & Goals }
+  | { tune: { scenario: ScenarioInput } & Goals }
   | { why: { scenario: ScenarioInput; wrong_opinion: number } };
 
 export interface Logs {
@@ -229,11 +229,11 @@ export interface Setting {
   set: string[];
   /** `offer` is a round goal that the detection time meets. */
   detection: { offer: number | null };
-  misses: string[];
+  misses: string[] | null;
 }
 
 export interface Tuning {
   recommendation: Setting | null;
-  best: Setting | null;
-  slower: Setting | null;
+  quick: Setting | null;
+  tolerant: Setting | null;
 }

@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { isPrepared, quick, slow } from "../engine/engine";
 import { useAnswer, useBuiltIn, useMeasured } from "../engine/hooks";
-import type { BuiltIn, Description, Logs, Tuning } from "../engine/types";
+import type { BuiltIn, Description, Logs, Setting, Tuning } from "../engine/types";
 import { assignment, changedScenario, type Link, type LinkProps, valueIn, withValue, writeLink } from "../link";
 import { CopyButton } from "../parts/buttons";
 import { Blocks, Headline } from "../parts/report";
@@ -13,7 +13,6 @@ import { Failures, Result, usePermission } from "../parts/status";
 import { formatDuration } from "../parts/words";
 import { LogFields } from "./logs";
 import { FIRST_SYSTEM, titleOf, tuneRequest } from "./systems";
-import { TradeOff } from "./trade-off";
 
 const NETWORKS = {
   "": "usual",
@@ -73,7 +72,7 @@ export function Tune({ link, change }: LinkProps) {
               <Headline report={report} />
               <NearestGoal change={change} tuning={data} />
               <Blocks blocks={report.overview} />
-              {request && tuned.fresh && isAllowed && <TradeOff scenario={request.tune.scenario} tuning={data} />}
+              <Blocks blocks={report.details.flatMap((section) => section.blocks)} />
               <div class="row">
                 <a class="button" href={linkToWatch(link, system, data)}>
                   Watch it
@@ -180,8 +179,9 @@ function Fields({ link, change, system, defaults }: LinkProps & { system: string
 }
 
 /** If no setting meets the goals: a button for the nearest detection time with which one does. */
-function NearestGoal({ tuning: { best, slower }, change }: Pick<LinkProps, "change"> & { tuning: Tuning }) {
-  const detect = (slower ?? (best?.misses.includes("detection") ? best : null))?.detection.offer;
+function NearestGoal({ tuning: { quick, tolerant }, change }: Pick<LinkProps, "change"> & { tuning: Tuning }) {
+  const isOnlyTooSlow = (setting: Setting | null) => setting?.misses?.join() === "detection";
+  const detect = [quick, tolerant].find(isOnlyTooSlow)?.detection.offer;
   if (!detect) return null;
   return (
     <div class="row">

@@ -364,7 +364,6 @@ const MAX_FAULTS: u32 = 6;
 /// The settings that a user has, as multiples of the defaults, and the changes to them that are
 /// tried.
 const CURRENT_FACTORS: [f64; 6] = [1.0, 1.0, 1.0, 0.6, 1.5, 2.0];
-const CHANGED_FACTORS: [f64; 2] = [0.5, 3.0];
 
 /// The folder of the measurements, as the settings above name it, and as a stored scenario does.
 const MEASURED: &str = "measured/";
@@ -491,14 +490,6 @@ impl Generated {
             generated = generated.with_parameter(position, factor).unwrap_or(generated);
         }
         generated
-    }
-
-    /// For each parameter of a real system: the same scenario with a smaller and with a larger
-    /// value, if the system allows.
-    pub fn with_each_parameter_changed(&self) -> Vec<Generated> {
-        let changed =
-            |position| CHANGED_FACTORS.map(|factor| self.with_parameter(position, factor));
-        (0..self.parameters().len()).flat_map(changed).flatten().collect()
     }
 
     fn parameters(&self) -> &[Value] {

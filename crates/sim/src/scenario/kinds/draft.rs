@@ -23,7 +23,7 @@ use crate::scenario::absent_roles::leave_out_absent_roles;
 use crate::scenario::{Scenario, own_protocol, parameters};
 
 /// The keys with which a preset describes a real system. They no longer hold with another kind.
-const REAL_SYSTEM_KEYS: [&str; 4] = ["parameters", "rules", "not_simulated", "evidence"];
+const REAL_SYSTEM_KEYS: [&str; 5] = ["parameters", "rules", "not_simulated", "evidence", "samples"];
 
 /// Pairs of an old key and the new key that takes its value. Both count the machines that decide
 /// for the cluster.

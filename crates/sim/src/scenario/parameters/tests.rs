@@ -111,7 +111,7 @@ fn settings_are_accepted_as_configurations_write_them() {
 fn a_setting_that_is_not_simulated_gets_a_note_and_changes_nothing() {
     for system in built_in::systems() {
         let unchanged = read(system.path, "").expect(system.path);
-        assert_eq!(unchanged.notes_on_ignored_settings().next(), None);
+        assert_eq!(unchanged.notes_on_ignored_settings(|_| true).next(), None);
         for name in unchanged.not_simulated.iter().flat_map(NotSimulated::names) {
             let scenario = read(system.path, &format!("{}=7", name.replace(' ', "_"))).expect(name);
             assert_eq!(scenario.to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
@@ -209,7 +209,8 @@ fn a_parameter_can_follow_one_with_a_space_in_its_name() {
         let renamed =
             text.replace("ttl", "my_ttl").replace("name = \"my_ttl\"", &format!("name = '{name}'"));
         let scenario = Scenario::from_toml(&renamed).expect("it is valid");
-        format!("{:?}", scenario.following_parameters(&[(name, 2.0)]))
+        let followers = scenario.following_parameters(&[(name, 2.0)]);
+        format!("{:?}", Vec::from_iter(followers.iter().map(|(one, value)| (&one.name, value))))
     };
     assert_eq!(["my_ttl", "my ttl"].map(following), [r#"[("scan_every", 1.0)]"#; 2]);
 }

@@ -11,7 +11,7 @@ use serde_json::Value;
 const SEEDS: u64 = 2_000;
 
 /// Keys and words that change no run.
-const WITHOUT_EFFECT: [&str; 16] = [
+const WITHOUT_EFFECT: [&str; 17] = [
     // All faults share the keys for their timing, but a surge has no nodes, and rejects this one.
     "FaultConfig(surge).stagger",
     "Scenario.name",
@@ -19,6 +19,7 @@ const WITHOUT_EFFECT: [&str; 16] = [
     "Scenario.notice",
     "Scenario.try",
     "Scenario.evidence",
+    "Scenario.samples",
     "Scenario.replications",
     "Scenario.expect",
     "Scenario.parameters",
