@@ -10,6 +10,7 @@ use hbsim_base::error::printable;
 use hbsim_base::logs::ReplayKind;
 use hbsim_base::units::Span;
 use hbsim_base::written_as_text;
+use hbsim_sim::model::FaultConfig;
 use hbsim_sim::results::{DetectedBy, Statistic};
 use hbsim_sim::scenario::Scenario;
 
@@ -25,6 +26,8 @@ pub(crate) struct Goals {
     pub survival: Option<SurvivalGoal>,
     /// Goals that `tune` adds itself: the longest pause and the longest outage in the user's logs.
     pub logged: Vec<SurvivalGoal>,
+    /// The highest latency in those logs. It is no goal, because it can be over within one heartbeat.
+    pub logged_latency: Span,
     /// How long a node of the scenario needs to start. It must always survive that.
     pub startup: Span,
     pub counts_stall_as_pause: bool,
@@ -67,6 +70,12 @@ impl Goals {
         // goals gets none from the logs either.
         if self.count() == 0 {
             return;
+        }
+        for fault in &scenario.faults {
+            if let FaultConfig::Replay(log) = fault {
+                self.logged_latency =
+                    self.logged_latency.max(log.highest_latency().unwrap_or_default());
+            }
         }
         for (kind, fault) in
             [(ReplayKind::Pause, NodeFault::Pause), (ReplayKind::Outage, NodeFault::Outage)]

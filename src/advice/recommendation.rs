@@ -126,7 +126,7 @@ fn conclude(
         return Ok(Conclusion::OutOfReach { quick: None, tolerant: None });
     }
 
-    let limits = raised_limits(settings, |fault| goals.length_to_survive(fault, Margin::Full));
+    let limits = raised_limits(settings, &[], |fault| goals.length_to_survive(fault, Margin::Full));
     if let Ok(raised) = settings.setting(&settings.with_followers(&limits))
         && reviewer.survives(&raised, Effort::FULL, Margin::Full)?
     {
@@ -170,7 +170,7 @@ fn stay(
     }
 
     // If the user's fault has a limit of its own, a longer timeout would not help.
-    let limits = raised_limits(settings, |fault| match current.longest_survived.get(&fault) {
+    let limits = raised_limits(settings, &[], |fault| match current.longest_survived.get(&fault) {
         Some(length) if goals.names_fault(fault) && length.is_finite() => {
             Span::from_seconds(MORE_TOLERANT * length)
         }
@@ -210,7 +210,7 @@ impl<S: Steps> Trying<'_, '_, S> {
         }
 
         let mut tolerant = None;
-        if goals.longest_fault().is_some() {
+        if goals.longest_fault().is_some() || quick.as_ref().is_some_and(|one| !one.survives_logs) {
             let step = choice::quickest_that_survives(&mut self, Margin::None)?;
             let setting = step.map(|step| &self.steps[step]).or(self.steps.last());
             tolerant = self.reviewer.review_if_any(setting)?;

@@ -33,10 +33,12 @@ const SMALLEST_STEP: f64 = 1.05;
 
 /// All steps, with the quickest first. It includes those against which a rule warns.
 pub(super) fn series(settings: &Settings, goals: &Goals) -> Vec<Setting> {
-    let limits = raised_limits(settings, |fault| goals.length_to_survive(fault, Margin::Full));
-    let heartbeats = heartbeats_per_timeout(settings, goals);
-    let walk = Walk { settings, limits, heartbeats };
     let origin = origin(settings);
+    let limits = raised_limits(settings, &origin, |fault| {
+        let logged = if fault == NodeFault::Slow { goals.logged_latency } else { Span::ZERO };
+        goals.length_to_survive(fault, Margin::Full).max(logged)
+    });
+    let walk = Walk { settings, limits, heartbeats: heartbeats_per_timeout(settings, goals) };
     let Some(first) = walk.setting(&origin) else { return Vec::new() };
 
     let range = range_of_timeouts(settings, goals, &first);
@@ -57,9 +59,10 @@ pub(super) fn defaults(settings: &Settings) -> Option<Setting> {
 }
 
 /// A stall, a reply and a start can have limits of their own, which hardly delay the detection
-/// of a crash. These changes raise those that are too short for a fault of `length_of`.
+/// of a crash. These changes raise those that are too short after `base` for a fault of `length_of`.
 pub(super) fn raised_limits(
     settings: &Settings,
+    base: &[Change],
     length_of: impl Fn(NodeFault) -> Span,
 ) -> Vec<Change> {
     // A pause stops the application, too, so it counts against the limit for stalls.
@@ -72,7 +75,12 @@ pub(super) fn raised_limits(
         [(NodeFault::Stall, stall), (NodeFault::Slow, slow), (NodeFault::Start, start)]
     {
         let needed = length.scaled(1.0 + TIMER_ERROR);
-        if fault.own_limit_in(&settings.current).is_none_or(|limit| limit >= needed) {
+        let limit_with = |more: &[Change]| {
+            let setting =
+                settings.setting(&settings.with_followers(&[base, more].concat())).ok()?;
+            fault.own_limit_in(&setting.scenario_without_conditions)
+        };
+        if limit_with(&[]).is_none_or(|limit| limit >= needed) {
             continue;
         }
 
@@ -80,7 +88,7 @@ pub(super) fn raised_limits(
         let axes = settings.other_axes().into_iter().chain([settings.intervals.clone()]);
         let enough = axes
             .flat_map(|axis| settings.along(&axis, needed.seconds()))
-            .find(|(_, one)| fault.own_limit_in(&one.scenario_without_conditions) >= Some(needed));
+            .find(|(change, _)| limit_with(std::slice::from_ref(change)) >= Some(needed));
         changes.extend(enough.map(|(change, _)| change));
     }
     changes
@@ -125,6 +133,8 @@ fn to_defaults(settings: &Settings, is_reset: impl Fn(&Parameter) -> bool) -> Ve
 fn heartbeats_per_timeout(settings: &Settings, goals: &Goals) -> f64 {
     /// With so many, one lost heartbeat does no harm.
     const ENOUGH: f64 = 3.0;
+    /// Without it, the last heartbeat would race with the timeout.
+    const SLACK: f64 = 0.1;
     /// More would mostly cost messages.
     const MOST: f64 = 20.0;
     /// A silence also has the time before a fault and after it, which can each last an interval.
@@ -139,6 +149,8 @@ fn heartbeats_per_timeout(settings: &Settings, goals: &Goals) -> f64 {
     let heartbeats = usual.min(if is_relayed { MOST } else { ENOUGH });
 
     let Some(goal) = goals.detection else { return heartbeats };
+    // The ratio in a user's file may be what is wrong with it.
+    let heartbeats = if defaults.is_none() { heartbeats.max(ENOUGH + SLACK) } else { heartbeats };
     let [pause, outage] = [NodeFault::Pause, NodeFault::Outage]
         .map(|fault| goals.length_to_survive(fault, Margin::None).seconds());
     let room = 1.0 - pause.max(outage) / goal.limit.seconds();
@@ -153,17 +165,19 @@ fn range_of_timeouts(settings: &Settings, goals: &Goals, first: &Setting) -> Ran
     const BEYOND_GOAL: f64 = 12.0;
     /// That leaves room for a clearly more tolerant setting.
     const BEYOND_USUAL: f64 = 4.0;
-    /// No system was made for timers that are faster by more than this.
-    const MOST_SPEEDUP: f64 = 100.0;
+    /// No system was made for timers that are faster or slower by more than this.
+    const LARGEST_FACTOR: f64 = 100.0;
 
     let middle = first.longest_timeout();
     let current = settings.current.time_scale().longest_timeout;
     let limit = goals.detection_or_default().limit.seconds();
-    let longest_fault = goals.longest_fault().unwrap_or_default().seconds();
+    let allowed = goals.time_to_detect(Margin::None).unwrap_or_default();
+    let longest_fault =
+        goals.longest_fault().unwrap_or_default().max(goals.logged_latency).seconds();
 
-    let shortest = (limit / BEYOND_GOAL).max(middle / MOST_SPEEDUP).min(current).min(middle);
+    let shortest = (limit / BEYOND_GOAL).max(middle / LARGEST_FACTOR).min(current).min(middle);
     let longest = (BEYOND_USUAL * middle.max(current)).max(BEYOND_GOAL * longest_fault);
-    shortest..=longest
+    shortest..=longest.max(allowed.min(LARGEST_FACTOR * middle))
 }
 
 /// What all steps of a series have in common.

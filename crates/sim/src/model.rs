@@ -2,7 +2,7 @@
 
 pub use hbsim_engine::clients::Routing;
 pub use hbsim_engine::detectors::{DetectorKind, in_one_unit, rounded_up};
-pub use hbsim_engine::faults::{FaultConfig, plan_all};
+pub use hbsim_engine::faults::{FaultConfig, Replay, plan_all};
 pub use hbsim_engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 pub use hbsim_engine::network::{Network, Partitions};
 pub use hbsim_engine::protocol::{

@@ -801,6 +801,11 @@ impl Scenario {
         parameters::lines_of(self, parameters)
     }
 
+    /// What the real system needs besides the changed parameters, such as a higher limit for one.
+    pub fn needed_lines(&self) -> Vec<String> {
+        parameters::needed_lines(self)
+    }
+
     /// The note of the `[[not_simulated]]` table that affects these results. It says what the real
     /// system does differently. Tables that are about named settings do not count.
     pub fn note_on(&self, results: Affected) -> Option<&str> {

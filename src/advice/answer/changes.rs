@@ -88,8 +88,11 @@ pub(super) fn changes_text(current: &Review, review: &Review) -> String {
     if review.setting.is_current() {
         return "your settings".to_owned();
     }
-    let texts =
+    let mut texts =
         Vec::from_iter(changed_values(current, review).into_iter().map(|one| one.in_sentence));
+    let [old, new] =
+        [current, review].map(|one| one.setting.scenario_without_conditions.needed_lines());
+    texts.extend(new.into_iter().filter(|line| !old.contains(line)));
     list_text(if texts.is_empty() { &review.setting.assignments } else { &texts })
 }
 

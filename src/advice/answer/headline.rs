@@ -55,6 +55,10 @@ pub(super) fn headline(advice: &Advice) -> String {
     } else if !current.survives_logs {
         sentences.push(format!("{yours} do not survive a replay of the logs."));
     }
+    let needed = advice.scenario.needed_lines();
+    if !needed.is_empty() {
+        sentences.push(format!("{yours} only take effect with {}.", list_text(&needed)));
+    }
     let warnings = current.setting.warnings();
     let are_named = matches!(conclusion, Conclusion::Risky(review) if review.setting.is_current());
     if !warnings.is_empty() && !are_named {
@@ -98,14 +102,23 @@ fn stay(advice: &Advice, more_tolerant: Option<&Review>) -> Vec<String> {
         return vec![format!("Your settings meet {met}."), summary(advice)];
     };
 
-    let mut sentences = vec![format!(
-        "hbsim does not reproduce a failure: with your settings, {}. That meets {met}. If your \
-         nodes do fail, the model lacks the cause.",
-        figure.clause(current)
-    )];
+    let survived = figure.clause(current);
+    let mut sentences = vec![if advice.count.false_positives.value > 0.0 {
+        format!(
+            "Your settings meet {met}, but still cause false positives. With no other fault, {survived}."
+        )
+    } else {
+        format!(
+            "hbsim does not reproduce a failure: with your settings, {survived}. That meets {met}. \
+             If your nodes do fail, the model lacks the cause."
+        )
+    }];
     if let Some(review) = more_tolerant {
         sentences.push(format!("A more tolerant setting is {}.", changes_text(current, review)));
         sentences.extend(price(advice, review));
+        if !review.is_fast_enough(&advice.goals) {
+            sentences.push("That would miss your goal for the detection.".to_owned());
+        }
     }
     sentences
 }
@@ -144,6 +157,10 @@ fn change(advice: &Advice, review: &Review) -> Vec<String> {
 
 fn price(advice: &Advice, review: &Review) -> Option<String> {
     let current = &advice.tuning.current;
+    // Nodes that are marked down anyway seem to be detected at once.
+    if matches!(current.breakdown, Some(Breakdown::MarkedDown(_) | Breakdown::NoLeader(_))) {
+        return None;
+    }
     let mut losses = Vec::from_iter(largest_loss(advice, current, review));
     if review
         .takeover

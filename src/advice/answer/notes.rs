@@ -31,6 +31,7 @@ fn legend(advice: &Advice) -> Vec<String> {
     }
     sentences.push("Detection times are the upper ends of their 95 % intervals.".to_owned());
     let twice = if scenario.has_handshakes() { ", and each probe needs two" } else { "" };
+    sentences.push("Each fault is tried alone, without packet loss.".to_owned());
     sentences.push(format!("A delay is added to every round trip{twice}."));
     if figures.contains(&Figure::LostMonitor) {
         sentences.push(
@@ -48,8 +49,8 @@ fn recorded_harm(Advice { tuning, .. }: &Advice) -> Vec<String> {
     for fault in NodeFault::SURVIVABLE {
         if let Some(harm) = tuning.rows().iter().find_map(|(_, row)| row.overruled_by.get(&fault)) {
             sentences.push(format!(
-                "A real {} of {} did harm with a timeout of {}.",
-                fault.noun(),
+                "In tests of the real system, {} of {} did harm with a timeout of {}.",
+                fault.with_article(),
                 format_seconds(harm.length.seconds()),
                 format_seconds(harm.timeout.seconds())
             ));

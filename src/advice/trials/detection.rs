@@ -187,7 +187,7 @@ impl Measurement<'_> {
 }
 
 /// How long it took until a fault that began at this time was detected. `None` if it hit nobody,
-/// because there was no leader.
+/// because there was no leader, or if a restart that was already under way ended it.
 fn detection_time(
     output: &EngineOutput,
     target: FaultTarget,
@@ -196,7 +196,8 @@ fn detection_time(
 ) -> Option<f64> {
     let seconds_or_infinity = |time: Option<Span>| time.map_or(f64::INFINITY, Span::seconds);
     if let Some(crash) = output.outcome.crashes.iter().find(|crash| crash.at == start) {
-        return Some(seconds_or_infinity(crash.detection(detected_by.detection_time(crash))));
+        let time = crash.detection(detected_by.detection_time(crash));
+        return (time.is_some() || crash.restarted.is_none()).then(|| seconds_or_infinity(time));
     }
 
     // Other faults than crashes leave no record, so look for the verdict in the history.

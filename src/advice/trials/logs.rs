@@ -3,7 +3,7 @@
 
 use hbsim_base::error::Error;
 use hbsim_base::statistics::ENOUGH_RUNS;
-use hbsim_sim::model::FaultConfig;
+use hbsim_sim::model::{FaultConfig, FaultTarget};
 
 use super::run::Run;
 use super::{Trials, harm};
@@ -16,8 +16,8 @@ const HEARTBEATS_PER_TRIAL: f64 = 1000.0;
 pub(crate) fn are_harmless(trials: &Trials<'_>) -> Result<bool, Error> {
     for fault in &trials.scenario.faults {
         let FaultConfig::Replay(replay) = fault else { continue };
-        let events = replay.silences_and_delays();
-        let Some(end) = events.iter().map(|(during, _)| during.end).max() else { continue };
+        let events = replay.silences_and_delays(FaultTarget::Leader, trials.scenario.cluster());
+        let Some(end) = events.iter().map(|(during, ..)| during.end).max() else { continue };
 
         let share = (HEARTBEATS_PER_TRIAL * trials.scale.gap / end.seconds()).min(1.0);
         let count = ((share * trials.effort.trials as f64) as usize).max(ENOUGH_RUNS);
@@ -26,7 +26,7 @@ pub(crate) fn are_harmless(trials: &Trials<'_>) -> Result<bool, Error> {
             let per_run = trials.trials_per_run(&role).min(count);
             let harmful = trials.series.position_of_first_true(count.div_ceil(per_run), |id| {
                 let mut run = Run::quiet(trials, id);
-                run.replay(&events, &role, per_run);
+                run.replay(replay, &role, per_run);
                 harm::has_wrong_verdicts(run)
             })?;
             if harmful.is_some() {

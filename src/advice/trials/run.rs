@@ -16,7 +16,7 @@ use hbsim_base::error::Error;
 use hbsim_base::units::{Span, Time};
 use hbsim_sim::model::{
     FaultConfig, FaultEffect, FaultEvent, FaultTarget, Network, Random, RandomPurpose,
-    RandomStreams, RestartPolicy, plan_all,
+    RandomStreams, Replay, RestartPolicy, plan_all,
 };
 use hbsim_sim::results::EngineOutput;
 use hbsim_sim::single_run::{PlannedRun, run_planned};
@@ -118,21 +118,13 @@ impl<'a> Run<'a> {
     }
 
     /// The same for all events of a log.
-    pub(super) fn replay(
-        &mut self,
-        events: &[(Range<Span>, FaultEffect)],
-        role: &NodesOfRole,
-        count: usize,
-    ) {
-        for (target, begin, stretch) in self.draw_targets(role, count) {
-            for (during, effect) in events {
+    pub(super) fn replay(&mut self, log: &Replay, role: &NodesOfRole, count: usize) {
+        let cluster = self.trials.scenario.cluster();
+        for (node, begin, stretch) in self.draw_targets(role, count) {
+            for (during, target, effect) in log.silences_and_delays(node, cluster) {
                 let [start, end] =
                     [during.start, during.end].map(|time| begin + stretch * time.seconds());
-                self.injected.push(Injection {
-                    during: start..end,
-                    target,
-                    effect: effect.clone(),
-                });
+                self.injected.push(Injection { during: start..end, target, effect });
             }
         }
     }

@@ -29,8 +29,8 @@ impl Axis {
     /// Multiples of `step` with two digits.
     pub(crate) fn new(key: &str, unit: Option<f64>, step: f64) -> Axis {
         // Each value is three digits, from 100 to 990, times a power of ten. So durations run from
-        // 1 ms to 9900 s, and numbers from 0.1 to 990, before they are rounded to the step.
-        let decades = if unit.is_some() { -5..=1 } else { -3..=0 };
+        // 1 ms to 99,000 s, and numbers from 0.1 to 990, before they are rounded to the step.
+        let decades = if unit.is_some() { -5..=2 } else { -3..=0 };
         let scaled_step = step * unit.unwrap_or(1.0);
 
         let mut values = Vec::new();

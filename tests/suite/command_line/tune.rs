@@ -452,3 +452,37 @@ fn a_quick_enough_setting_is_found_in_spite_of_heavy_jitter() {
     // No setting that is so quick also survives the slowest replies of the log.
     assert_eq!(result["quick"]["detection"]["met"], true, "{result}");
 }
+
+#[test]
+fn the_series_has_an_answer_wherever_it_starts() {
+    const OWN: &str = "gc-pauses --nodes 2 --set faults=[] --in quiet";
+    for (command, words) in [
+        (
+            "haproxy --nodes 1 --set inter=10s --set fall=5 --survive slow=5s --detect 40s",
+            "meets both goals",
+        ),
+        ("kafka-consumer --nodes 1 --survive stall=3h", "Use max.poll.interval.ms=12000000."),
+        (&format!("{OWN} --set timeout=0.5s --detect 60s"), "a timeout of 45 s"),
+        (&format!("{OWN} --set timeout=3s --set interval=3s --detect 2s"), "an interval of 500 ms"),
+        ("zookeeper-session --nodes 1 --set sessionTimeout=60000", "with maxSessionTimeout=60000"),
+    ] {
+        let answer = result(command)["answer"].to_string();
+        assert!(answer.contains(words), "{command}: {answer}");
+    }
+}
+
+#[test]
+fn a_setting_that_survives_a_log_has_no_false_positive_in_a_plain_run() {
+    const OWN: &str = "gc-pauses --nodes 2 --survive 1s";
+    const PROBE: &str = "kubernetes-liveness --nodes 1 --detect 60s";
+    for (command, event) in [
+        (OWN, "kind='latency',for='40s',latency='12s'"),
+        (OWN, "kind='loss',for='6s',loss=1"),
+        (PROBE, "kind='latency',for='40s',latency='4s'"),
+    ] {
+        let log = format!("kind='replay',nodes='each',period='5m',events=[{{at='10s',{event}}}]");
+        let result = result(&format!("{command} --in quiet --set faults=[{{{log}}}]"));
+        assert_eq!(result["recommendation"]["false_positives"], 0, "{result}");
+        assert!(!result["answer"].to_string().contains("never detected"), "{result}");
+    }
+}

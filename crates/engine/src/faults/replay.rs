@@ -72,6 +72,14 @@ impl ReplayEvent {
 
     /// The target and the effect of the fault that replays this event for one node.
     pub(crate) fn effect_on(&self, node: NodeId, cluster: Cluster) -> (FaultTarget, FaultEffect) {
+        self.effect_on_target(FaultTarget::Node(node), cluster)
+    }
+
+    fn effect_on_target(
+        &self,
+        target: FaultTarget,
+        cluster: Cluster,
+    ) -> (FaultTarget, FaultEffect) {
         let degradation = |links, loss, added_latency| {
             FaultEffect::Degradation(Arc::new(Degradation {
                 links,
@@ -83,17 +91,18 @@ impl ReplayEvent {
         };
 
         match self.kind {
-            ReplayKind::Outage => (FaultTarget::Node(node), FaultEffect::outage()),
-            ReplayKind::Pause => (FaultTarget::Node(node), FaultEffect::pause(PauseScope::Process)),
+            ReplayKind::Outage => (target, FaultEffect::outage()),
+            ReplayKind::Pause => (target, FaultEffect::pause(PauseScope::Process)),
             ReplayKind::Loss => {
                 let loss = self.loss.unwrap_or_default();
-                (
-                    FaultTarget::Node(node),
-                    degradation(DegradedLinks::AROUND_TARGET, loss, Span::ZERO),
-                )
+                (target, degradation(DegradedLinks::AROUND_TARGET, loss, Span::ZERO))
             }
             ReplayKind::Latency => {
-                let sender = node.0..node.0 + 1;
+                let sender = match target {
+                    FaultTarget::Node(node) => node.0..node.0 + 1,
+                    // Links are fixed before the run, and any member can lead by then.
+                    _ => 0..cluster.members,
+                };
                 let receivers = 0..cluster.nodes();
                 let links = DegradedLinks::Between(vec![sender], vec![receivers]);
                 (FaultTarget::Network, degradation(links, 0.0, self.latency.unwrap_or_default()))
@@ -110,22 +119,23 @@ impl Replay {
         (!self.events.is_empty()).then(|| nodes / self.period.seconds())
     }
 
-    /// The events of the log as effects on any one node, except for packet loss.
-    pub fn silences_and_delays(&self) -> Vec<(Range<Span>, FaultEffect)> {
-        let mut events = Vec::new();
-        for event in &self.events {
-            let effect = match event.kind {
-                ReplayKind::Outage => FaultEffect::outage(),
-                ReplayKind::Pause => FaultEffect::pause(PauseScope::Process),
-                // Each direction gets half of it.
-                ReplayKind::Latency => {
-                    FaultEffect::delay(event.latency.unwrap_or_default().fraction(0.5))
-                }
-                ReplayKind::Loss => continue,
-            };
-            events.push((event.at..event.at + event.r#for, effect));
+    /// The events of the log as faults of one node, except for the loss of only some packets.
+    pub fn silences_and_delays(
+        &self,
+        node: FaultTarget,
+        cluster: Cluster,
+    ) -> Vec<(Range<Span>, FaultTarget, FaultEffect)> {
+        let mut faults = Vec::new();
+        for event in self.events.iter().filter(|event| event.loss.is_none_or(|loss| loss == 1.0)) {
+            let (target, effect) = event.effect_on_target(node, cluster);
+            faults.push((event.at..event.at + event.r#for, target, effect));
         }
-        events
+        faults
+    }
+
+    /// The longest time by which the log delays a message.
+    pub fn highest_latency(&self) -> Option<Span> {
+        self.events.iter().filter_map(|event| event.latency).max()
     }
 
     /// The replays of the whole log, as if each were one incident.

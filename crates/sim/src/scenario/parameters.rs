@@ -432,6 +432,23 @@ pub(super) fn lines_of<'a>(
     sections.concat()
 }
 
+/// The lines that the present values need, and others would not.
+pub(super) fn needed_lines(scenario: &Scenario) -> Vec<String> {
+    let values = ParameterValues::of(&scenario.parameters);
+    let mut lines = Vec::new();
+    for parameter in &scenario.parameters {
+        let Some(value) = parameter.value.filter(|value| *value != parameter.default) else {
+            continue;
+        };
+        for NeededLine { line, when, .. } in &parameter.needs {
+            if when.is_some() && values.satisfy(when.as_ref()) {
+                lines.push(line.0.replace("{}", &precise_number(value)));
+            }
+        }
+    }
+    lines
+}
+
 /// The rules whose conditions hold. None count as long as all parameters have their defaults.
 pub(super) fn broken_rules(scenario: &Scenario) -> impl Iterator<Item = &Rule> {
     let is_changed = !scenario.changed_parameters().is_empty();
