@@ -50,7 +50,7 @@ def short(number):
     return f"{number:,.0f}" if abs(number) >= 1000 else f"{number:.3g}"
 
 
-SEEN, NOT_SEEN = "simulated, with 95 % interval", "none in the simulation: 95 % upper limit"
+SEEN, NOT_SEEN = "simulated, with 95 % confidence interval", "none in the simulation: 95 % upper limit"
 
 
 def with_upper_limits(table, column):
@@ -66,7 +66,7 @@ def with_upper_limits(table, column):
 
 
 def curves(table, x, column, series, y_axis, rare=False):
-    """A line for each value of the column `series`, with 95 % intervals.
+    """A line for each value of the column `series`, with 95 % confidence intervals.
 
     `x` is an Altair encoding, `y_axis` has the options of the other axis. With `rare`, triangles show upper limits where
     there were no events.

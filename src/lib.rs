@@ -1,6 +1,6 @@
 //! hbsim simulates how a cluster detects that a node has crashed.
 //!
-//! It answers questions such as: How long does detection take? How often is a living node declared
+//! It answers questions such as: How long does detection take? How often is a live node declared
 //! dead? How many messages does it cost?
 //!
 //! # Concepts

@@ -44,7 +44,7 @@ use series::Series;
 const REACTIONS_IN_LONGEST_FAULT: f64 = 4.0;
 /// The timers of real processes are off by up to this share.
 pub(crate) const TIMER_ERROR: f64 = 0.03;
-/// Without a limit, a large cluster would need only one run, but a 95 % interval needs several.
+/// Without a limit, a large cluster would need only one run, but a 95 % confidence interval needs several.
 const MOST_TRIALS_PER_RUN: usize = 50;
 
 /// The nodes of one role, such as all monitors or all followers.

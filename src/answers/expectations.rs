@@ -1,4 +1,4 @@
-//! Checks the expectations of a scenario. A goal is met if its whole 95 % interval meets it, and
+//! Checks the expectations of a scenario. A goal is met if its whole 95 % confidence interval meets it, and
 //! missed if no part of the interval does. In between, more runs must decide.
 //!
 //! A *goal*, or expectation, is a limit for a metric. Take the goal of a detection time below 10 s:
@@ -178,7 +178,7 @@ fn grade_estimate(
     // More runs do not help with a total, because the total grows with them.
     let is_total = matches!(metric.formula(), MetricFormula::RareCount(_) | MetricFormula::Sum(_));
     let advice = if is_total || !is_value_met { "" } else { "; more replications would narrow it" };
-    (Grade::NotShown, format!("its 95 % interval contains the limit{advice}"))
+    (Grade::NotShown, format!("its 95 % confidence interval contains the limit{advice}"))
 }
 
 fn is_detection_time(metric: Metric) -> bool {
@@ -215,7 +215,7 @@ fn why_missed_despite_value(expectation: &Expectation, summary: &Summary) -> Opt
         .or_else(|| why_missed_by_unnoticed_crash(expectation, summary))
 }
 
-/// Says why a goal about false positives is missed if living nodes stay marked down. Such a node
+/// Says why a goal about false positives is missed if live nodes stay marked down. Such a node
 /// has few false positives, but only because it never comes back.
 fn why_missed_by_stuck_nodes(expectation: &Expectation, summary: &Summary) -> Option<String> {
     let Expectation { metric, below, above, .. } = expectation;
@@ -229,7 +229,7 @@ fn why_missed_by_stuck_nodes(expectation: &Expectation, summary: &Summary) -> Op
     let stuck = summary.estimates.total(Metric::StuckDown);
     (limits_false_positives && stuck > 0.0).then(|| {
         let stuck = format_number(stuck);
-        format!("living nodes were marked down most of the time, or for good ({stuck} in all runs)")
+        format!("live nodes were marked down most of the time, or for good ({stuck} in all runs)")
     })
 }
 

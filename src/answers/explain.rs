@@ -2,7 +2,7 @@
 //! runs agree.
 //!
 //! A *claim* is a value or a limit that a formula predicts, such as a mean detection time of 2.5 s.
-//! With 95 % intervals, one correct claim in twenty would seem wrong. So claims are tested against
+//! With 95 % confidence intervals, one correct claim in twenty would seem wrong. So claims are tested against
 //! a *wide* interval of 99.99 %. If the runs give 2.45 s with a wide interval of 2.38 s to 2.52 s,
 //! they agree with that claim.
 //!
@@ -25,7 +25,7 @@ use super::{conditions_notes, predicted_detection};
 
 /// The probability of rejecting a correct claim, over both sides of the interval.
 const FALSE_DISAGREEMENT_PROBABILITY: f64 = 1e-4;
-/// The same probability for the printed 95 % intervals.
+/// The same probability for the printed 95 % confidence intervals.
 const PRINTED_ERROR_PROBABILITY: f64 = 0.05;
 /// If theory expects fewer events than this, seeing none decides nothing.
 const MIN_EXPECTED_EVENTS: f64 = 3.0;
@@ -37,7 +37,7 @@ const RELATIVE_ROUNDING_ERROR: f64 = 1e-9;
 /// A claim, and what the runs show of it.
 struct CheckedClaim {
     claim: TheoryClaim,
-    /// The simulated value with its 95 % interval, if the runs give one.
+    /// The simulated value with its 95 % confidence interval, if the runs give one.
     estimate: Option<Estimate>,
     agreement: Agreement,
 }
@@ -264,7 +264,7 @@ fn wide_interval(
         });
     }
 
-    // Other metrics widen their 95 % interval by the ratio of the two quantiles of Student's t.
+    // Other metrics widen their 95 % confidence interval by the ratio of the two quantiles of Student's t.
     let Interval { low, high } = interval?;
     let degrees_of_freedom = records.len() as f64 - 1.0;
     let factor = student_quantile(1.0 - tail, degrees_of_freedom)

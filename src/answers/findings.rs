@@ -183,7 +183,7 @@ impl Finding {
             Finding::RestartLoop { .. } => "nodes are restarted again before they are back",
             Finding::SplitBrain { .. } => "two leaders accept writes at the same time",
             Finding::NoFailover { .. } => "a failover lacks the majority of all monitors",
-            Finding::StuckDown { .. } => "living nodes stay marked down",
+            Finding::StuckDown { .. } => "live nodes stay marked down",
             Finding::Unobserved(_) => {
                 "some crashes have too few live observers; a mean is that of the others"
             }
@@ -235,10 +235,10 @@ impl Finding {
                 counted(verdicts, "verdict")
             ),
             Finding::StuckDown { nodes_per_run: 1.0 } => {
-                "One living node stays marked down most of the time, or for good.".to_owned()
+                "One live node stays marked down most of the time, or for good.".to_owned()
             }
             Finding::StuckDown { nodes_per_run } => format!(
-                "{} living nodes per run stay marked down most of the time, or for good.",
+                "{} live nodes per run stay marked down most of the time, or for good.",
                 short_number(nodes_per_run)
             ),
             Finding::Unobserved(failures) => {

@@ -11,7 +11,7 @@ use hbsim_sim::scenario::Scenario;
 use super::setup::list_text;
 
 /// If a fault is expected this often, it fails to occur with a chance of 5 %, which is also the
-/// chance that a 95 % interval is wrong.
+/// chance that a 95 % confidence interval is wrong.
 const A_FEW_TIMES: f64 = 3.0;
 /// The units of a suggested duration, with their seconds.
 const UNITS: [(&str, f64); 4] = [("d", 86_400.0), ("h", 3600.0), ("m", 60.0), SECOND];

@@ -109,7 +109,7 @@ impl RunReport<'_> {
             }
         }
         vec![
-            Block::Table(ReportTable::new(&["", "#estimate (95 % interval)"], rows)),
+            Block::Table(ReportTable::new(&["", "#estimate (95 % confidence interval)"], rows)),
             Block::Note(
                 "Metrics that are 0 are left out. hbsim help NAME explains each.".to_owned(),
             ),

@@ -431,7 +431,7 @@ const RUNS_FOR_RELIABLE_INTERVALS: u32 = 10;
 /// A warning for readers of CSV and JSON if there are too few runs.
 pub(super) fn few_runs_remark(runs: u32) -> Option<Remark> {
     (runs < RUNS_FOR_RELIABLE_INTERVALS)
-        .then(|| Remark::for_data("warning: 95 % intervals are unreliable with fewer than 10 runs"))
+        .then(|| Remark::for_data("warning: 95 % confidence intervals are unreliable with fewer than 10 runs"))
 }
 
 /// A warning if there are too few runs.

@@ -218,7 +218,7 @@ pub(super) fn setting_cells(scenario: &Scenario) -> [String; SETTING_COLUMNS.len
 enum ResultColumn {
     Replications,
     Value(Metric),
-    /// The ends of the 95 % interval.
+    /// The ends of the 95 % confidence interval.
     Low(Metric),
     High(Metric),
     /// The word for the first finding, such as `overload`. One is enough, because findings are

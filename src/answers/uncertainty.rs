@@ -1,4 +1,4 @@
-//! The one way to write an estimate: its value, and its 95 % interval in brackets.
+//! The one way to write an estimate: its value, and its 95 % confidence interval in brackets.
 //!
 //! If nothing was counted, the value is a plain 0, so that it cannot be taken for a small number.
 //! Its upper limit is then given once, below the table.

@@ -21,7 +21,7 @@ use super::{ConditionsInput, DetectionGoal, FirstFailure, ScenarioInput, Surviva
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 #[non_exhaustive]
 pub enum Request {
-    /// How soon are crashes detected, how often is a living node declared dead, and at what cost?
+    /// How soon are crashes detected, how often is a live node declared dead, and at what cost?
     ///
     /// ```
     /// # use hbsim::*;

@@ -109,7 +109,7 @@ impl SweepCommand {
         }
         Some(format!(
             "the timeout is too short for the interval in {} of {} (first in cell \
-             {first}{settings}): living nodes will be declared dead; --where can leave such \
+             {first}{settings}): live nodes will be declared dead; --where can leave such \
              cells out",
             cells.len(),
             counted(plan.cells().into(), "cell")

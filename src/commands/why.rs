@@ -29,7 +29,7 @@ use crate::answers::{Case, Evidence, Incident, IncidentKind, Outcomes};
 #[cfg_attr(feature = "cli", derive(clap::ValueEnum))]
 #[serde(rename_all = "kebab-case")]
 pub enum FirstFailure {
-    /// The cluster declares a living node dead
+    /// The cluster declares a live node dead
     FalsePositive,
     /// Two nodes are the leader at once
     TwoLeaders,

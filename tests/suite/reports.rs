@@ -336,7 +336,7 @@ fn a_report_that_ends_in_svg_is_the_main_chart_alone() {
         ("run --show detection,false_positives", &["Mean detection time", "False positives"]),
         ("sweep --sweep timeout=2s,3s", &[trade_off]),
         ("sweep --sweep timeout=2s,3s --show bytes,elections", &["Bytes", "Elections"]),
-        ("run", &["How long were living nodes marked down"]),
+        ("run", &["How long were live nodes marked down"]),
         ("compare game", &[trade_off]),
         ("compare --topologies=pull,gossip", &["Busiest node"]),
         ("compare --topologies=pull --show bytes", &["Bytes"]),

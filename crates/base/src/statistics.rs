@@ -1,6 +1,6 @@
 //! Estimates and confidence intervals from independent runs.
 //!
-//! Every number that the simulator reports is an [`Estimate`]: a value with its 95 % interval. The
+//! Every number that the simulator reports is an [`Estimate`]: a value with its 95 % confidence interval. The
 //! interval is missing if the runs do not support one.
 //!
 //! | question                                   | answer                       |
@@ -33,12 +33,12 @@ pub use paired::{Measured, RUNS_TO_COMPARE, paired_ratio};
 pub use poisson::{Bursts, count, expected_total_interval, rate, share, sum};
 pub use quantiles::{PooledSamples, observations_to_bound, quantile};
 
-/// A value with its 95 % interval.
+/// A value with its 95 % confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Estimate {
     /// The point estimate.
     pub value: f64,
-    /// The 95 % interval. `None` if it is unknown, for example after a single run. That is
+    /// The 95 % confidence interval. `None` if it is unknown, for example after a single run. That is
     /// different from an interval of zero width, which means certainty.
     pub interval: Option<Interval>,
 }
@@ -87,7 +87,7 @@ impl From<Option<Estimate>> for Bounds {
     }
 }
 
-/// The probability that a two-sided 95 % interval leaves out on each side.
+/// The probability that a two-sided 95 % confidence interval leaves out on each side.
 pub const TAIL: f64 = 0.025;
 
 /// With fewer runs, the variance between them is too uncertain to correct an exact interval.

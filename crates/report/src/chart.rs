@@ -194,9 +194,9 @@ pub struct Mark {
     pub x: f64,
     /// The vertical value.
     pub y: f64,
-    /// The 95 % interval of `x`, if it is drawn.
+    /// The 95 % confidence interval of `x`, if it is drawn.
     pub x_range: Option<[f64; 2]>,
-    /// The 95 % interval of `y`, if it is drawn.
+    /// The 95 % confidence interval of `y`, if it is drawn.
     pub y_range: Option<[f64; 2]>,
     /// What went wrong with the setting, such as `overload`.
     pub finding: Option<String>,
@@ -367,9 +367,9 @@ pub struct ErrorBar {
     pub panel: String,
     /// The value.
     pub value: f64,
-    /// The lower end of the 95 % interval.
+    /// The lower end of the 95 % confidence interval.
     pub low: Option<f64>,
-    /// The upper end of the 95 % interval.
+    /// The upper end of the 95 % confidence interval.
     pub high: Option<f64>,
 }
 

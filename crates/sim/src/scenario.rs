@@ -642,7 +642,7 @@ impl Scenario {
             && self.stall_noticed_after().is_none_or(|limit| longest < limit.seconds())
     }
 
-    /// The positions of the faults that disturb living nodes once per run, however long the run is.
+    /// The positions of the faults that disturb live nodes once per run, however long the run is.
     pub fn one_off_faults(&self) -> impl Iterator<Item = usize> {
         (0..self.faults.len()).filter(|position| {
             let fault = &self.faults[*position];

@@ -22,7 +22,7 @@ use crate::scenario::Scenario;
 
 /// This many crashes give a median within a few percent.
 const CRASHES: u64 = 200;
-/// The 95 % interval of a percentile needs two runs.
+/// The 95 % confidence interval of a percentile needs two runs.
 const RUNS: u64 = 2;
 
 /// A verdict takes up to about this many heartbeats longer than the timeout: the last one may be on

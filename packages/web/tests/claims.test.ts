@@ -443,7 +443,7 @@ const CLAIMS: Record<string, Claim[]> = {
       },
     ],
     [
-      "With 5,000 nodes, both are overloaded, and declare living nodes dead",
+      "With 5,000 nodes, both are overloaded, and declare live nodes dead",
       (cases) => {
         for (const { runs, values } of where(cases, { fault: "crash" })) {
           const expected = values.nodes === "5000" ? ["centralized", "pull"] : [];

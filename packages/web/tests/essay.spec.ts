@@ -83,7 +83,7 @@ test("the game can be played by keyboard, in steps", async ({ page }) => {
     await page.getByRole("button", { name: "Step" }).press("Enter");
   }
   await expect(page.getByRole("status")).toHaveText(
-    "You found 1 of 2 crashes, after 3 s. You declared a living node dead 1 time.",
+    "You found 1 of 2 crashes, after 3 s. You declared a live node dead 1 time.",
   );
   await expect(page.locator(".false-positive")).toHaveCount(1);
 });

@@ -1,7 +1,7 @@
 //! The notes below a table of alternatives, and the remarks that go with CSV and JSON.
 //!
 //! An *alternative* is one row of a sweep or a comparison. A note only appears if the table needs
-//! it. For example, "Brackets give the 95 % interval." needs a cell with such brackets.
+//! it. For example, "Parentheses show 95 % confidence intervals." needs a cell with such brackets.
 
 use hbsim_base::units::{counted, format_number, round_with};
 use hbsim_report::{Block, NOT_SHOWN, Remark};
@@ -60,7 +60,7 @@ pub(super) fn column_notes(rows: &Alternatives, columns: &[Column]) -> Vec<Strin
         sentences.push("Verdicts are detected crashes and false positives together.".to_owned());
     }
     if rows.visible_rows().any(|one| columns.iter().any(|column| one.shows_interval(*column))) {
-        sentences.push("Brackets give the 95 % interval.".to_owned());
+        sentences.push("Parentheses show 95 % confidence intervals.".to_owned());
     }
 
     // A detection time whose intervals are all narrow has this note instead.

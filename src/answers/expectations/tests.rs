@@ -290,7 +290,7 @@ fn a_goal_has_its_result_and_a_note_if_only_its_interval_misses() {
         (
             "flaps",
             "below = 1",
-            "goal not shown: flaps below 1; 0 (0–2.996); its 95 % interval contains the limit",
+            "goal not shown: flaps below 1; 0 (0–2.996); its 95 % confidence interval contains the limit",
         ),
     ] {
         assert_eq!(check(metric, bound, &runs).text(), text);

@@ -65,7 +65,7 @@ pub(super) fn durations_chart(report: &RunReport<'_>) -> Option<Chart> {
     let and_why = if report.scenario.knows_causes() { ", and why" } else { "" };
     Some(Chart::new(
         "durations",
-        format!("How long were living nodes marked down{and_why}?"),
+        format!("How long were live nodes marked down{and_why}?"),
         format!("The largest bar is {}, with {}.", largest.name, percent(largest.value)),
         Drawing::ErrorBars { x: share_axis("share of the false positives, by duration"), bars },
     ))

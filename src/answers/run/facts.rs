@@ -143,7 +143,7 @@ fn already_down_fact(report: &RunReport<'_>) -> Option<String> {
 fn false_downtime_fact(report: &RunReport<'_>) -> Option<String> {
     let mut text = per_run_if_any(report, Metric::FalseDowntime)? + " node-seconds per run";
 
-    // Without a false positive, a living node is only marked down between its restart and its
+    // Without a false positive, a live node is only marked down between its restart and its
     // first heartbeat.
     let restarts =
         report.total(Metric::Crashes) + report.total(Metric::Leaves) + report.total(Metric::Joins);
@@ -199,7 +199,7 @@ fn wrong_opinions_fact(report: &RunReport<'_>) -> Option<String> {
     let verdicts =
         report.total(Metric::FalsePositives) + report.total(Metric::FalsePositivesAtStart);
     (report.total(Metric::WrongOpinions) > verdicts).then(|| {
-        format!("{} per run: one observer considers a living node dead", short_number(per_run))
+        format!("{} per run: one observer considers a live node dead", short_number(per_run))
     })
 }
 
@@ -280,7 +280,7 @@ fn writes_fact(report: &RunReport<'_>) -> Option<String> {
     if report.total(Metric::ConflictingWrites) > 0.0 {
         return None;
     }
-    // That no writes conflict is only news if a living leader can have been replaced.
+    // That no writes conflict is only news if a live leader can have been replaced.
     let can_conflict =
         report.scenario.clients?.need_leader() && report.total(Metric::FalsePositives) > 0.0;
     match report.per_run(Metric::RejectedWrites) {

@@ -167,8 +167,8 @@ fn already_dead_sentence(report: &RunReport<'_>) -> Option<String> {
 fn false_positive_sentence(report: &RunReport<'_>) -> String {
     let nodes = match report.per_run(Metric::FalsePositivesAtStart) {
         0.0 => return recurring_false_positives_sentence(report),
-        1.0 => "a living node".to_owned(),
-        nodes => format!("{} living nodes", short_number(nodes)),
+        1.0 => "a live node".to_owned(),
+        nodes => format!("{} live nodes", short_number(nodes)),
     };
     let at_start = format!(
         "At the start of a run, the cluster marks {nodes} down, because the first heartbeat \
@@ -200,9 +200,9 @@ fn recurring_false_positives_sentence(report: &RunReport<'_>) -> String {
     let cause = cause_clause(report);
     let Some(rate) = report.summary.estimate(Metric::FalsePositivesPerNodeDay) else {
         return match count / report.runs() {
-            1.0 => format!("A living node is declared dead once per run{cause}."),
+            1.0 => format!("A live node is declared dead once per run{cause}."),
             times => format!(
-                "Living nodes are declared dead {} times per run{cause}.",
+                "Live nodes are declared dead {} times per run{cause}.",
                 short_number(times)
             ),
         };

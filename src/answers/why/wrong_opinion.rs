@@ -526,7 +526,7 @@ impl Investigation<'_> {
         let Self { context, observer, subject, .. } = self;
         let WrongOpinion { pair, start, cause, .. } = *self.opinion;
 
-        // Only a topology with a `longest_delay` lets a living subject close its connection.
+        // Only a topology with a `longest_delay` lets a live subject close its connection.
         let is_closed = context
             .events
             .iter()

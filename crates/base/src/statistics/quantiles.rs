@@ -38,7 +38,7 @@ impl PooledSamples {
         self.pooled.len() - self.pooled.partition_point(|observation| observation.is_finite())
     }
 
-    /// The quantile at `level` (0.5 is the median, 1.0 the maximum) and its 95 % interval; `None`
+    /// The quantile at `level` (0.5 is the median, 1.0 the maximum) and its 95 % confidence interval; `None`
     /// without observations.
     ///
     /// The value is the `⌈n·level⌉`-th smallest observation. The limits are observations, too, at

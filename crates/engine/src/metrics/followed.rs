@@ -17,7 +17,7 @@ use hbsim_base::statistics::{Bounds, Estimate, Interval};
 
 use super::{Metric, MetricFormula, RunRecord};
 
-/// A 95 % interval reaches about this many standard deviations to each side.
+/// A 95 % confidence interval reaches about this many standard deviations to each side.
 const DEVIATIONS: f64 = 2.0;
 /// If an event was never seen, its mean count is below this with 95 % confidence.
 const RULE_OF_THREE: f64 = 3.0;

@@ -77,7 +77,7 @@ pub struct PossibleEvents {
 /// What one occurrence of a random fault can cause.
 #[derive(Clone, Copy, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct PossibleBursts {
-    /// The living nodes that it can have marked down.
+    /// The live nodes that it can have marked down.
     pub false_positives: Bursts,
     /// The opinions of their observers.
     pub wrong_opinions: Bursts,

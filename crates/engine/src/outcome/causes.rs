@@ -1,4 +1,4 @@
-//! Why a living node seems dead.
+//! Why a live node seems dead.
 //!
 //! Usually, the cause is whatever kept away most of the `due_heartbeats`. In gossip, a heartbeat
 //! takes many paths, so a missing message explains nothing. There, the cause is the recent fault that
@@ -120,7 +120,7 @@ impl Causes {
         self.last_silences.remove(subject);
     }
 
-    /// Why an observer finds a living subject silent.
+    /// Why an observer finds a live subject silent.
     #[inline]
     fn of_silence(&self, pair: Pair, evidence: &SilenceEvidence, now: Time) -> Cause {
         if evidence.reported_by_other {
@@ -177,7 +177,7 @@ impl Causes {
         (length > Span::ZERO && length >= recent.half_intervals(1)).then_some(cause)
     }
 
-    /// Why a living subject is marked down now.
+    /// Why a live subject is marked down now.
     pub(super) fn of_false_positive(
         &self,
         subject: NodeId,

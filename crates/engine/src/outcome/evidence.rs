@@ -39,7 +39,7 @@ pub(super) struct Details {
     pub late: Option<Span>,
 }
 
-/// Why a living subject was found silent, or was marked down.
+/// Why a live subject was found silent, or was marked down.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Reason {
     pub cause: Cause,

@@ -4,7 +4,7 @@
 //! other types here are its parts.
 //!
 //! A *wrong opinion* is that of one observer, and a *false positive* is a verdict of the cluster.
-//! If three of five voters consider a living node dead, that is three wrong opinions and one false
+//! If three of five voters consider a live node dead, that is three wrong opinions and one false
 //! positive.
 
 use std::collections::BTreeMap;
@@ -34,7 +34,7 @@ pub struct Outcome {
     pub wrong_opinions_by_cause: [u64; Cause::ALL.len()],
     /// The number of wrong opinions in gossip, which are too many to find their causes.
     pub wrong_opinions_without_cause: u64,
-    /// How often the cluster marked a living node down.
+    /// How often the cluster marked a live node down.
     pub false_positives: u64,
     /// When the first of them began, and its node.
     pub first_false_positive: Option<(Time, NodeId)>,
@@ -48,7 +48,7 @@ pub struct Outcome {
     pub false_positives_from_warm_up: u64,
     /// How many wrong opinions happened only because the run had begun.
     pub wrong_opinions_at_start: u64,
-    /// Living nodes that were marked down for most of the measured time, or for good.
+    /// Live nodes that were marked down for most of the measured time, or for good.
     pub stuck_down: u64,
     /// Wrong opinions that began after the warm-up and whose duration is known.
     pub wrong_opinions_ended: u64,
@@ -69,9 +69,9 @@ pub struct Outcome {
     /// The longest stretch of that time which no detection time shows: a dead node counted as alive
     /// again after its verdict, or had crashed in the warm-up.
     pub longest_overlooked: Span,
-    /// The time during which living nodes were marked down, summed over all nodes.
+    /// The time during which live nodes were marked down, summed over all nodes.
     pub false_downtime_nanos: u128,
-    /// The time during which two living nodes had marked each other down because of a partition;
+    /// The time during which two live nodes had marked each other down because of a partition;
     /// `None` if members do not watch each other.
     pub split_brain_nanos: Option<u128>,
     /// How many such periods there were.
@@ -91,7 +91,7 @@ pub struct Outcome {
     pub silent_regions: Option<Durations>,
     /// The time in which too few global monitors heard of some region to decide about it.
     pub out_of_sight: Span,
-    /// Set if the counts and times of living nodes are estimates from a sample of them.
+    /// Set if the counts and times of live nodes are estimates from a sample of them.
     pub sample: Option<SampleOfMembers>,
     /// The first few members of that sample.
     pub first_followed: Vec<NodeId>,
@@ -106,7 +106,7 @@ impl Outcome {
     }
 }
 
-/// Why an observer suspected a living node or considered it dead, or why the cluster marked it
+/// Why an observer suspected a live node or considered it dead, or why the cluster marked it
 /// down.
 ///
 /// It is whatever kept away most of the heartbeats that were due. In a tie, the first one in this
@@ -217,7 +217,7 @@ impl WrongOpinionEnd {
     }
 }
 
-/// An observer considered a living node dead.
+/// An observer considered a live node dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WrongOpinion {
     /// The observer and the subject.

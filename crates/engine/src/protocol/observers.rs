@@ -34,7 +34,7 @@ pub enum Authority {
     /// The first observer that considers it dead.
     #[default]
     FirstObserver,
-    /// More than half of the other living members. The members send no votes: the simulator counts
+    /// More than half of the other live members. The members send no votes: the simulator counts
     /// their opinions.
     Majority,
     /// The node that the protocol appoints; it calls `Context::declare_dead`.

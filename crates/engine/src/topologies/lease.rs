@@ -308,7 +308,7 @@ impl Lease {
         member.role = Role::Demoting;
         context.wake_at(context.now() + self.demotion_takes, Timer::Demotion);
 
-        // A living leader has lost its role. That is a false positive, even before the lease
+        // A live leader has lost its role. That is a false positive, even before the lease
         // expires.
         member.has_declared_itself_dead =
             member.record.is_some_and(|record| record.holder == Some(me));

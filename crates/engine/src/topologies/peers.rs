@@ -458,7 +458,7 @@ impl Shortcuts for Peers {
         };
         receivers.extend(numbers.map(|number| self.subject(view.state, view.me, number)));
 
-        // An open probe may still time out, which could change the opinion of a living subject. So
+        // An open probe may still time out, which could change the opinion of a live subject. So
         // there is no exchange then. An open probe of a subject that is down does no harm.
         for (probes, subject) in view.state.probes.iter().zip(receivers) {
             if !probes.are_closed() && (view.state_if_up)(*subject).is_some() {

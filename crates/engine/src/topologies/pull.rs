@@ -403,7 +403,7 @@ impl Shortcuts for Pull {
             // Each probe fails. The fast path can only skip them if they follow the schedule.
             self.has_irregular_probes()
         } else {
-            // An open probe may still time out, which could change the opinion of a living subject.
+            // An open probe may still time out, which could change the opinion of a live subject.
             prober.has_open_probe(subject)
         };
         if needs_events {

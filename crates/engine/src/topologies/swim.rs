@@ -827,7 +827,7 @@ hbsim_base::table! {
         updates_per_message: usize => (packet_bytes
             .saturating_sub(heartbeat_schedule.heartbeat_bytes) / entry_bytes) as usize,
         /// When a node counts as dead for the cluster: when any node considers it dead, or when
-        /// most living ones do. It changes no message.
+        /// most live ones do. It changes no message.
         verdict_by: VerdictBy = default(VerdictBy::Majority),
         /// Replaces the time of a suspicion that follows from `suspicion_mult`.
         #[serde(skip)]

@@ -1,4 +1,4 @@
-//! Values with their 95 % intervals, one below the other.
+//! Values with their 95 % confidence intervals, one below the other.
 //!
 //! ```text
 //! gossip ░░░░░░░──●──     6.25 s      a name, a faint bar, the interval, and the value

@@ -117,7 +117,7 @@ fn simultaneous_opinions(scenario: &Scenario, cost: Cost) -> f64 {
 
 /// The wrong opinions of all pairs in an interval, where members pass heartbeats on in tables,
 /// as in gossip. The time between two heartbeats is random there, so with a short timeout,
-/// observers often suspect living members.
+/// observers often suspect live members.
 pub(super) fn wrong_opinions_per_interval(scenario: &Scenario, cost: Cost) -> f64 {
     /// The largest number of wrong opinions of a pair in an interval.
     const MAX_WRONG_OPINIONS: f64 = 0.6;

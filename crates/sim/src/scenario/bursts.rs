@@ -1,9 +1,9 @@
-//! How many living nodes one random fault can *evict* (get declared dead) at once, in a *burst*.
+//! How many live nodes one random fault can *evict* (get declared dead) at once, in a *burst*.
 //! An *incident* is one occurrence of such a fault.
 //!
 //! Ten runs may contain fifty pauses of the monitor, but no long one. Their count of false
 //! positives is then zero, and only the settings tell that a long pause would evict every node. So
-//! these figures are generous guesses. They only widen 95 % intervals, and never change a value.
+//! these figures are generous guesses. They only widen 95 % confidence intervals, and never change a value.
 //!
 //! For monitors and coordinators there is one cautious rule. If an incident can silence one until
 //! any timeout expires, it may evict all nodes of that observer, and delay their detection.
@@ -18,7 +18,7 @@ use super::{OtherTimeout, Scenario};
 /// TCP doubles its timeouts, so a silence can last this many times as long as its fault.
 const SILENCE_WITH_TCP: f64 = 2.0;
 
-/// Occurrences of a fault that are long enough to evict living nodes.
+/// Occurrences of a fault that are long enough to evict live nodes.
 struct Evictions {
     /// The position of the fault in [`Scenario::faults`].
     fault: usize,

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 // `cluster.rs` explains the syntax of `table!`.
 hbsim_base::table! {
-    /// A goal: a metric must stay below or above a limit. The unfavourable end of its 95 % interval
+    /// A goal: a metric must stay below or above a limit. The unfavourable end of its 95 % confidence interval
     /// counts.
     #[derive(PartialEq)]
     pub struct Expectation {

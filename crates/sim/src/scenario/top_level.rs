@@ -43,7 +43,7 @@ hbsim_base::table! {
         pub duration: Span = default(Span::from_secs(600)).above(0),
         /// The time at the start of each run that is not measured.
         pub warmup: Span = default(Span::ZERO),
-        /// The number of independent runs. More give narrower 95 % intervals; 10 to 1000 are usual.
+        /// The number of independent runs. More give narrower 95 % confidence intervals; 10 to 1000 are usual.
         pub replications: u32 = default(1).between(1, 1_000_000),
     }
     check ScenarioKeys::check;

@@ -89,7 +89,7 @@ pub(super) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
             "between two heartbeats"
         };
         warnings.push(format!(
-            "a timeout of {} is too short for heartbeats every {interval}: living nodes will \
+            "a timeout of {} is too short for heartbeats every {interval}: live nodes will \
              be declared dead {when}",
             timeout_as_written(scenario, silence.max)
         ));
@@ -104,7 +104,7 @@ pub(super) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
         && scenario.round_trip_limit().is_some()
     {
         warnings.push(format!(
-            "the probe_timeout of {timeout} is shorter than most round trips: living nodes \
+            "the probe_timeout of {timeout} is shorter than most round trips: live nodes \
              will be suspected"
         ));
     }
@@ -252,7 +252,7 @@ fn lease_warning(scenario: &Scenario) -> Option<String> {
 }
 
 /// Warns if `local_pause_guard` ignores pauses that are long enough to make an observer suspect
-/// living nodes.
+/// live nodes.
 fn pause_guard_warning(scenario: &Scenario) -> Option<String> {
     let PauseGuard { over, hold } = scenario.verdict.policy?.local_pause_guard?;
     let timeout = scenario.detector_silence()?.min;
@@ -263,7 +263,7 @@ fn pause_guard_warning(scenario: &Scenario) -> Option<String> {
     let key = if over == hold { "local_pause_guard" } else { "local_pause_guard.over" };
     let timeout = timeout_as_written(scenario, timeout);
     Some(format!(
-        "an observer that was paused for longer than {timeout} suspects living nodes, but \
+        "an observer that was paused for longer than {timeout} suspects live nodes, but \
          {key} = \"{over}\" ignores pauses of up to {over}: make it shorter than \
          {timeout}, preferably by an interval"
     ))

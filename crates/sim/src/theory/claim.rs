@@ -34,7 +34,7 @@ pub enum ClaimTopic {
     Messages,
     /// The detection time of crashes.
     Detection,
-    /// Living nodes that are considered dead.
+    /// Live nodes that are considered dead.
     FalsePositives,
     /// The load of observers.
     Capacity,

@@ -158,7 +158,7 @@ fn why_network_changes_replies(scenario: &Scenario) -> Option<&'static str> {
     }
 }
 
-/// The formula assumes that all living members send equally many messages.
+/// The formula assumes that all live members send equally many messages.
 fn why_lone_member_matters(scenario: &Scenario) -> Option<&'static str> {
     if let DetectionModel::Probes { others: 1, .. } = scenario.topology_model().detection {
         Some("a member that is left alone probes nobody")

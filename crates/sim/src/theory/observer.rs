@@ -128,7 +128,7 @@ impl Observer<'_> {
             .plus("confirmation", self.confirmation + self.confirmation_jitter / 2.0))
     }
 
-    /// Whether heartbeats are neither lost nor so late that a living node is suspected.
+    /// Whether heartbeats are neither lost nor so late that a live node is suspected.
     pub(super) fn trusts_living_nodes(&self) -> bool {
         /// Less than the nanosecond by which `at_deadline = "late"` shortens the timeout.
         const ROUNDING_ERROR: f64 = 0.5e-9;

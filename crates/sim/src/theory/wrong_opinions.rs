@@ -1,4 +1,4 @@
-//! How often an observer suspects a living node because heartbeats are lost or late.
+//! How often an observer suspects a live node because heartbeats are lost or late.
 //!
 //! Such wrong opinions are often too rare to be simulated. There are formulas for fixed timeouts
 //! and counted misses, with any latency distribution and with independent losses or bursts.
@@ -21,7 +21,7 @@ use crate::scenario::Scenario;
 
 const SECONDS_PER_DAY: f64 = 86_400.0;
 
-/// The wrong opinions of one observer about one living node.
+/// The wrong opinions of one observer about one live node.
 struct WrongOpinions {
     /// The mean time from one to the next, in seconds; infinite if there are none.
     recurrence_s: f64,
@@ -31,7 +31,7 @@ struct WrongOpinions {
     numbers: String,
 }
 
-/// The number of wrong opinions of one observer about one living node per day, if there is a
+/// The number of wrong opinions of one observer about one live node per day, if there is a
 /// formula.
 pub fn wrong_opinions_per_pair_day(scenario: &Scenario) -> Option<f64> {
     WrongOpinions::of(scenario).ok().map(|opinions| SECONDS_PER_DAY / opinions.recurrence_s)
@@ -72,7 +72,7 @@ pub(super) fn false_positive_claims(
     let expected = pairs * counted_s * runs / recurrence_s;
 
     let per_node_day =
-        measured_claim("per node and day", ValueUnit::Number, Metric::FalsePositivesPerNodeDay);
+        measured_claim("per node per day", ValueUnit::Number, Metric::FalsePositivesPerNodeDay);
     // Wrong opinions of several observers at once are one false positive, or none without a quorum.
     let exact_or_limit =
         if observers > 1.0 { PredictedValue::AtMost } else { PredictedValue::Exactly };

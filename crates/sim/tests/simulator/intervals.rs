@@ -1,4 +1,4 @@
-//! The 95 % interval of the false positives contains the truth, also if one fault evicts many nodes.
+//! The 95 % confidence interval of the false positives contains the truth, also if one fault evicts many nodes.
 //!
 //! The truth is the mean of very many runs. These runs are then cut into small experiments.
 

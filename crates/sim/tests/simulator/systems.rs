@@ -248,7 +248,7 @@ fn detection_time(crash: &CrashRecord, detection: Detection) -> Option<f64> {
 struct Found {
     min: f64,
     mean: f64,
-    /// Half the width of the 95 % interval of the mean.
+    /// Half the width of the 95 % confidence interval of the mean.
     half_width: f64,
     max: f64,
     crashes: usize,

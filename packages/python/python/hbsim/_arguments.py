@@ -46,7 +46,7 @@ class Options(ScenarioOptions, total=False):
 
     threads: int
     all_columns: bool
-    """Whether the tables have all metrics with their 95 % intervals, instead of the main ones."""
+    """Whether the tables have all metrics with their 95 % confidence intervals, instead of the main ones."""
     detections: bool
     """Whether a sweep or a comparison has `tables["detections"]`, with a row for each crash."""
     out: FileName

@@ -27,7 +27,7 @@ function scoreOf(nodes: Node[]): string {
   const wrong = nodes.flatMap((node) => node.opinions).filter((opinion) => opinion.wrong).length;
   return (
     `You found ${times.length} of ${crashes.length} crashes${times.length ? `, after ${times.join(" and ")}` : ""}. ` +
-    (wrong ? `You declared a living node dead ${counted(wrong, "time")}.` : "You declared no living node dead.")
+    (wrong ? `You declared a live node dead ${counted(wrong, "time")}.` : "You declared no live node dead.")
   );
 }
 

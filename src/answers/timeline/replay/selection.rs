@@ -21,7 +21,7 @@ const MAX_NODES_FOR_FULL_DETAIL: u32 = 13;
 /// Without monitors, each member can have an opinion about each detailed node. This limits their
 /// product, so 2,000 members have at most 5 detailed nodes.
 const MAX_OPINIONS: u32 = 10_000;
-/// Even the largest cluster has room for a crashed and a living node in detail.
+/// Even the largest cluster has room for a crashed and a live node in detail.
 const MIN_DETAILED: u32 = 2;
 /// A picture has no room for more members.
 const MAX_LISTED: u32 = 5000;

@@ -1,6 +1,6 @@
 //! Exact confidence limits for counts, shares and ranks.
 //!
-//! `tail` is the probability left out on each side (0.025 for a two-sided 95 % interval). Counts
+//! `tail` is the probability left out on each side (0.025 for a two-sided 95 % confidence interval). Counts
 //! need not be integers, because correlated events count as fewer independent ones.
 
 use super::beta::{inverse_regularised_beta, regularised_beta};

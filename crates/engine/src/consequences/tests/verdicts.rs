@@ -62,7 +62,7 @@ fn without_a_partition_there_is_no_split_brain() {
     assert_eq!(run.finish(40).split_brain_nanos, Some(0));
 }
 
-/// Two living nodes have marked each other down.
+/// Two live nodes have marked each other down.
 #[test]
 fn a_split_brain_lasts_while_two_nodes_mark_each_other_down() {
     type History = fn(&mut Run);

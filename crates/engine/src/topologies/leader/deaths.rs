@@ -107,7 +107,7 @@ impl Deaths {
         }
     }
 
-    /// The leader has stepped down, and stops watching the living nodes. Its verdicts stand.
+    /// The leader has stepped down, and stops watching the live nodes. Its verdicts stand.
     #[inline]
     pub(super) fn on_deposed(&self, context: &mut impl Context<Leader>) {
         for other in others(context.cluster(), context.me()) {

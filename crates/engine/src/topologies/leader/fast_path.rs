@@ -14,7 +14,7 @@ use crate::protocol::{ClusterView, Context, Exchange, NodeId, RoundTimes, Shortc
 use crate::topologies::DueTime;
 
 impl Shortcuts for Leader {
-    /// Rounds can be skipped if all living members follow this leader, are a majority, and agree
+    /// Rounds can be skipped if all live members follow this leader, are a majority, and agree
     /// which members are dead.
     fn exchange(
         &self,

@@ -12,7 +12,7 @@ pub(crate) enum VerdictBy {
     /// The first member that considers a node dead. So a member that is cut off declares all others
     /// dead.
     First,
-    /// More than half of the other living members.
+    /// More than half of the other live members.
     Majority,
 }
 

@@ -15,7 +15,7 @@ use super::{Message, NO_PROBE, Swim, TCP_TIMEOUT, Timer, push_pull};
 use crate::network::tcp::handshake_timeout;
 use crate::protocol::{Context, NodeId, RandomPurpose};
 
-/// May try a random dead member. The living ones share this work, so that each dead one is tried
+/// May try a random dead member. The live ones share this work, so that each dead one is tried
 /// about once in an interval.
 pub(super) fn start(config: &Swim, state: &mut MemberState, context: &mut impl Context<Swim>) {
     let dead = state.members_with(|record| {
@@ -25,7 +25,7 @@ pub(super) fn start(config: &Swim, state: &mut MemberState, context: &mut impl C
     let alive_count = context.cluster().members - dead_count;
     let mut random = context.random_at_this_time(RandomPurpose::Reconnect, context.me());
 
-    // The probability is dead / alive. With 2 dead and 10 living members, each living one tries in
+    // The probability is dead / alive. With 2 dead and 10 live members, each live one tries in
     // every fifth interval, which makes 2 attempts per interval in all.
     if random.below(alive_count) < dead_count {
         let member = dead[random.below(dead_count) as usize];

@@ -20,7 +20,7 @@ fn with_elections(number: u64) -> Generated {
     with_overlapping_faults(10 * number + 8).changed(&[], leaders_crash).expect("it has a leader")
 }
 
-/// So its crash is detected, and a living one is a false positive, as with a protocol of one's own.
+/// So its crash is detected, and a live one is a false positive, as with a protocol of one's own.
 #[test]
 fn a_leader_that_is_replaced_before_it_has_stepped_down_is_declared_dead() {
     let successions = for_each_scenario(0..100, with_elections, |generated| {

@@ -1,4 +1,4 @@
-//! Wrong opinions about living nodes because heartbeats are lost.
+//! Wrong opinions about live nodes because heartbeats are lost.
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Exponential, LogNormal, Uniform};

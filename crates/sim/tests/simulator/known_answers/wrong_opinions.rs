@@ -1,4 +1,4 @@
-//! Wrong opinions about one living node: how often, and for how long.
+//! Wrong opinions about one live node: how often, and for how long.
 
 use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
 use hbsim_engine::outcome::WrongOpinionEnd;

@@ -24,7 +24,7 @@ export const outage: Figure = {
   simulate: oneRun({ speed: 12, still: 200 }, (recording) => {
     const down = downAtEnd(recording);
     return down
-      ? `Three minutes after the partition has ended, ${counted(down, "living node")} are still out of service.`
+      ? `Three minutes after the partition has ended, ${counted(down, "live node")} are still out of service.`
       : "All nodes return after the partition, and the cluster recovers.";
   }),
 };

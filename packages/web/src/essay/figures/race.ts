@@ -85,7 +85,7 @@ const CLEARLY_WORSE = 1.2;
 export function isWorst(row: Row, run: Run, all: Run[]): boolean {
   const [value, values] = [row.of(run, Infinity), all.map((other) => row.of(other, Infinity))];
   if (row === FALSE_POSITIVES) return value > 0;
-  // A monitor that gives up on living nodes has not won by giving up on the dead one, too.
+  // A monitor that gives up on live nodes has not won by giving up on the dead one, too.
   if (row === STOPWATCH && isOverloaded(run)) return true;
   return value * CLEARLY_WORSE >= Math.max(...values) && value > CLEARLY_WORSE * Math.min(...values);
 }

@@ -64,7 +64,7 @@ export const hierarchy: Figure = {
   ),
 };
 
-/** The share of the living nodes that know of the crash, from the moment in which the first one does. */
+/** The share of the live nodes that know of the crash, from the moment in which the first one does. */
 export function spreadOf({ nodes, members, until }: Recording): { start: number; points: [number, number][] } {
   const opinions = nodes.find((node) => node.states.length > 0)?.opinions ?? [];
   const steps = stepsOfKnowing(opinions).filter(({ time }) => time < until);
@@ -89,7 +89,7 @@ export const gossip: Figure = {
     const run = await runOf(scenario, ask);
     const { start, points } = spreadOf(run.recording);
     const [length = 0] = points.at(-1) ?? [];
-    const sentence = `All ${points.length} living nodes know of the crash ${duration(length)} after the first one.`;
+    const sentence = `All ${points.length} live nodes know of the crash ${duration(length)} after the first one.`;
     const drawing = {
       kind: "curves",
       x: { label: "time since the first node knew", unit: "seconds", logarithmic: false },
