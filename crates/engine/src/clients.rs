@@ -45,20 +45,22 @@ hbsim_base::table! {
     /// Clients that send requests to the nodes.
     #[derive(Copy)]
     pub struct Clients(context: ClientsReadContext) {
-        /// The requests of all clients together.
+        /// The total request rate of all clients.
         pub rate: Frequency = required("100/s"),
-        /// Whether they use all nodes in service, or only the leader.
+        /// Whether clients send their requests to all nodes in service, or only to the leader.
         target: Target = optional::<Target>().or("`\"leader\"` if the nodes elect one")
             => target.unwrap_or(if context.has_leader { Target::Leader } else { Target::All }),
         /// How long a client waits for a reply.
         timeout: Span = default(Span::SECOND).above(0),
-        /// How often it tries again: at another node, or with a leader after each timeout.
+        /// How many times a client retries a failed request: at another node, or with a leader
+        /// after each timeout.
         pub retries: u32 = default(0).at_most(100),
         /// A circuit breaker for each node.
         breaker: Option<Breaker> = optional(),
         /// How long clients need to learn that a node is out of service, or that another one leads.
         learn_after: Span = default(Span::ZERO),
-        /// How many requests one node can serve. Further ones fail, unless it has a backlog.
+        /// The request rate that one node can serve. Further requests fail, unless the node has a
+        /// `backlog`.
         pub capacity: Option<Frequency> = optional().such_as("50/s").or("no limit"),
         /// How many requests can wait at a node. Heartbeats that the application sends or answers
         /// wait behind them.
@@ -66,7 +68,8 @@ hbsim_base::table! {
         /// The share of clients that stay with a leader until it stops, and reach it in a
         /// partition.
         pub local_share: f64 = default(0.0).between(0, 1),
-        /// Whether a successor lacks all that a leader has accepted since it was cut off.
+        /// Whether replication is asynchronous: a leader accepts writes without a majority, and its
+        /// successor lacks the writes since the leader was cut off.
         pub async_replication: bool = default(false),
         /// Whether the storage rejects the writes of a leader that has a successor.
         pub(crate) fencing_tokens: bool = default(false),
@@ -88,9 +91,10 @@ hbsim_base::table! {
     /// Clients stop using a node whose requests fail, without waiting for a verdict.
     #[derive(Copy)]
     struct Breaker {
-        /// It opens after this many failed requests in a row.
+        /// The circuit breaker opens after this many failed requests in a row.
         pub failures: u32 = default(5).at_least(1),
-        /// Then it lets one request through after this time, and closes if that succeeds.
+        /// How long the circuit breaker stays open. It then lets one request through, and closes if
+        /// that request succeeds.
         pub open_for: Span = required("30s").above(0),
     }
 }

@@ -10,13 +10,14 @@ hbsim_base::table! {
     /// withdrawn.
     #[derive(Copy)]
     pub struct Actions {
-        /// Clients use the other nodes until it is marked up again.
+        /// Takes a node that is declared dead out of service, until it is marked up again.
         pub(crate) remove: Option<Remove> = optional(),
-        /// Its process is killed and started again.
+        /// Kills the process of a node that is declared dead, and starts it again.
         pub(crate) restart: Option<Restart> = optional(),
-        /// A standby takes over its requests.
+        /// Lets a standby take over the requests of a node that is declared dead.
         pub fail_over: Option<FailOver> = optional(),
-        /// Its machine is switched off (STONITH). A failover waits for that.
+        /// Switches off the machine of a node that is declared dead (STONITH). A failover waits
+        /// until the machine is off.
         pub(crate) fence: Option<Fence> = optional(),
     }
     check Actions::check;
@@ -26,7 +27,7 @@ hbsim_base::table! {
     /// Takes a node out of service.
     #[derive(Copy)]
     pub(crate) struct Remove {
-        /// The time from the verdict until it is out of service. Its return takes as long.
+        /// The time from the verdict until the node is out of service. Its return takes as long.
         pub after: Span = default(Span::ZERO),
     }
 }
@@ -37,12 +38,13 @@ hbsim_base::table! {
     pub(crate) struct Restart {
         /// The time from the verdict until the process is killed.
         after: Span = default(Span::ZERO),
-        /// The time from then until it works. Meanwhile it refuses connections.
+        /// The time from the kill until the new process runs. Meanwhile the node refuses
+        /// connections.
         takes: Span = required("20s").above(0),
         /// If the node is still marked down this long after it was killed, it is killed again.
         again_after: Option<Span> = optional().or("when the new process has failed its checks"),
-        /// With this many failed startup probes, a start counts as a verdict. Other checks wait for
-        /// the end of a start. With 0, there are no startup probes.
+        /// How many startup probes must fail for a starting node to be restarted. Other checks wait
+        /// for the end of the start. With 0, there are no startup probes.
         startup_misses: u32 = default(0),
         /// The time between two startup probes.
         startup_interval: Span = default(Span::from_secs(10)).above(0),
@@ -56,7 +58,8 @@ hbsim_base::table! {
     pub struct FailOver {
         /// The time from the verdict, or from the fencing, until the standby leads.
         pub(crate) after: Span = default(Span::ZERO),
-        /// How long the old node still leads after it is marked up again.
+        /// How long a node that was replaced by its standby still leads after it is marked up
+        /// again.
         pub(crate) demote_after: Span = default(Span::ZERO),
         /// A node that is cut off for this long stops accepting writes by itself.
         pub(crate) stop_after: Option<Span> = optional().or("never"),
@@ -72,7 +75,7 @@ hbsim_base::table! {
     pub(crate) struct Fence {
         /// The time from the verdict until the machine is off.
         after: Span = default(Span::ZERO),
-        /// The time from then until the node works again.
+        /// The time from switching the machine off until the node works again.
         takes: Option<Span> = optional().above(0).or("it stays off"),
     }
 }

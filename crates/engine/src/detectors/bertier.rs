@@ -33,7 +33,7 @@ hbsim_base::table! {
         /// The weight of the variation of the latency in the margin. A larger value tolerates later
         /// heartbeats.
         phi: f64 = default(4.0).between(1e-6, 1000),
-        /// How many heartbeats the estimate uses.
+        /// How many recent heartbeats are used to estimate the next arrival.
         window: u32 = default(1000).between(1, Window::MAX_VALUES),
         #[serde(skip)]
         interval: Span => heartbeats.interval,

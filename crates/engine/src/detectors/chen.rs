@@ -21,10 +21,10 @@ use crate::protocol::{Detector, HeartbeatArrival};
 hbsim_base::table! {
     /// The expected arrival of the next heartbeat plus a fixed margin.
     pub struct Chen(heartbeats: HeartbeatTiming) {
-        /// How late the next heartbeat may arrive. One or two intervals plus the highest latency
-        /// are usual.
+        /// The safety margin: how long after its expected arrival a heartbeat is still in time. One
+        /// or two intervals plus the highest latency are usual.
         margin: Span = required("2s").above(0),
-        /// How many heartbeats the estimate uses.
+        /// How many recent heartbeats are used to estimate the next arrival.
         window: u32 = default(100).between(1, Window::MAX_VALUES),
         #[serde(skip)]
         interval: Span => heartbeats.interval,

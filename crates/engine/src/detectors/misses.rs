@@ -33,19 +33,20 @@ use crate::protocol::{Detector, HeartbeatArrival, MissedReply};
 hbsim_base::table! {
     /// A number of missed heartbeats or failed probes in a row.
     pub struct Misses(heartbeats: HeartbeatTiming) {
-        /// How many in a row. Each one more tolerates one more loss and delays detection by an
-        /// interval.
+        /// After how many missed heartbeats or failed probes in a row a node is suspected. One more
+        /// tolerates one more loss, but delays detection by an interval.
         pub misses: u32 = default(3).at_least(1),
         /// Additional time for a late heartbeat.
         pub margin: Span = default(Span::ZERO),
-        /// Counts intervals since the last heartbeat, or ticks of a watchdog without one. Not where
-        /// nodes are probed.
+        /// What counts as a miss: each interval since the last heartbeat, or each tick of a
+        /// watchdog timer without a heartbeat. Not where nodes are probed.
         count_by: Option<MissCounting> = default(MissCounting::Elapsed)
             => heartbeats.probe_timeout.is_none().then_some(count_by),
-        /// The time of the first tick after watching starts. Only with `"ticks"`.
+        /// The time from the start of watching to the first tick of the watchdog timer. Only with
+        /// `count_by = "ticks"`.
         phase: Option<Span> = optional(),
-        /// A reply resets the number of failed probes, or reduces it by one. Only where nodes are
-        /// probed.
+        /// Whether a reply resets the count of failed probes, or reduces it by one. Only where
+        /// nodes are probed.
         on_success: Option<OnSuccess> = default(OnSuccess::Reset)
             => heartbeats.probe_timeout.is_some().then_some(on_success),
         #[serde(skip)]

@@ -24,13 +24,14 @@ hbsim_base::table! {
         /// The detector and its own settings.
         #[serde(flatten)]
         pub kind: DetectorKind,
-        /// When deadlines are checked: exactly, or periodically.
+        /// Whether an observer notices an expired timeout at once, or only at a periodic check.
         pub check: CheckSchedule = default(CheckSchedule::Timer),
         /// Whether a heartbeat exactly at the deadline is in time.
         pub at_deadline: AtDeadline = default(AtDeadline::InTime),
-        /// Silence counts from the arrival of a heartbeat, its sending, or the next periodic check.
+        /// Whether the timeout counts from the arrival of a heartbeat, from its sending, or from
+        /// the next periodic check.
         pub timestamp: HeartbeatTimestamp = default(HeartbeatTimestamp::Arrival),
-        /// Heartbeats with a higher latency are ignored.
+        /// The maximum latency of a heartbeat. Slower heartbeats are ignored.
         pub cutoff: Option<Span> = optional().above(0),
         /// Whether the protocol detects failures itself.
         #[serde(skip)]
@@ -98,11 +99,12 @@ impl DetectorConfig {
 }
 
 hbsim_base::table! {
-    /// When deadlines are checked, unless exactly.
+    /// Periodic checks for expired timeouts.
     struct PeriodicCheck {
-        /// The time between two scans of all nodes.
+        /// The time between two scans for expired timeouts. Scans delay detection by half this time
+        /// on average.
         every: Option<Span> = optional().above(0).such_as("5s"),
-        /// The time of the first scan.
+        /// The time of the first scan for expired timeouts.
         phase: ScanPhase = default(ScanPhase::Keyword(PhaseWord::Random)).needs("every"),
         /// Rounds deadlines up to the next multiple of this time.
         bucket: Option<Span> = optional().above(0).such_as("2s"),

@@ -44,9 +44,10 @@ hbsim_base::table! {
         /// The maximum timeout.
         max: Span = optional::<Span>().above(0).or("5 × `timeout`")
             => max.unwrap_or(timeout.times(5)),
-        /// How long latencies are kept; at least two intervals. A hundred heartbeats are usual.
+        /// The length of the sliding window of latencies; at least two intervals. A hundred
+        /// intervals are usual.
         window: Span = default(Span::from_secs(60)).above(0),
-        /// The minimum time between two changes, and before the first.
+        /// The minimum time between two changes of the timeout, and before the first change.
         hold: Span = default(Span::from_secs(300)),
         #[serde(skip)]
         interval: Span => heartbeats.interval,

@@ -36,24 +36,29 @@ hbsim_base::table! {
     /// The phi accrual detector: it suspects a node when a silence as long as the current one is
     /// too unlikely.
     pub struct Phi(heartbeats: HeartbeatTiming) {
-        /// The assumed distribution of the intervals. `exponential` gives by far the longest
-        /// timeout.
+        /// The assumed distribution of the intervals between heartbeats. `exponential` gives by far
+        /// the longest timeout.
         pub(crate) distribution: Model = default(Model::Normal),
-        /// How unlikely the silence must be: 8 means a probability of 10⁻⁸. 5 to 16 are usual.
+        /// The value of phi at which a node is suspected: 8 means that so long a silence has a
+        /// probability of 10⁻⁸. A higher threshold detects crashes later; 5 to 16 are usual.
         pub threshold: f64 = default(8.0).above(0),
-        /// How many intervals it learns from. At least 2, except for `exponential`.
+        /// How many recent intervals the detector learns from. At least 2, except for
+        /// `exponential`.
         pub(crate) window: u32 = default(1000).between(1, Window::MAX_VALUES),
-        /// The minimum standard deviation. Not for `exponential`.
+        /// A lower limit for the learned standard deviation, so that very regular heartbeats do not
+        /// make the timeout too tight. Not for `exponential`.
         min_deviation: Option<Span> = default(Span::from_millis(100))
             => distribution.has_deviation().then_some(min_deviation),
-        /// Additional time for pauses and losses that have not occurred yet.
+        /// A margin that is added to the learned timeout, to tolerate pauses and lost heartbeats.
         acceptable_pause: Span = default(Span::ZERO),
         /// The assumed interval before the first heartbeats.
         first_estimate: Span = optional::<Span>().above(0).or("`interval`")
             => first_estimate.unwrap_or(heartbeats.interval),
-        /// Longer intervals are not learned. Two intervals are usual, or no limit.
+        /// The longest gap between heartbeats that the detector learns from. Two intervals are
+        /// usual, or no limit.
         max_interval: Option<Span> = optional().above(0),
-        /// Whether an interval is learned after which the node was suspected.
+        /// Whether the detector learns from a gap between heartbeats in which it suspected the
+        /// node.
         outages: Outages = optional::<Outages>().or("`\"skip\"` for `logistic` (as in Akka), \
             otherwise `\"learn\"`")
             => outages.unwrap_or(

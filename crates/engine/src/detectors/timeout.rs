@@ -12,7 +12,8 @@ use crate::protocol::{Detector, HeartbeatArrival};
 hbsim_base::table! {
     /// A fixed timeout after the last heartbeat.
     pub struct Timeout {
-        /// The timeout. Two to five intervals are usual.
+        /// How long a node may be silent before it is suspected. A longer timeout causes fewer
+        /// false positives, but detects crashes later. Two to five intervals are usual.
         pub timeout: Span = required("3s").above(0),
     }
 }

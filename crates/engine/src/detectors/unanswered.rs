@@ -19,7 +19,8 @@ use crate::protocol::{Detector, HeartbeatArrival, MissedReply};
 hbsim_base::table! {
     /// A fixed timeout after the first probe without a reply. A late reply still ends it.
     pub struct Unanswered(heartbeats: HeartbeatTiming) {
-        /// The timeout; at least the `probe_timeout` of the topology.
+        /// The time from the first unanswered probe until the node is suspected; at least the
+        /// `probe_timeout` of the topology.
         pub timeout: Span = required("20s").above(0),
         #[serde(skip)]
         interval: Span => heartbeats.interval,

@@ -11,8 +11,8 @@ hbsim_base::table! {
     pub struct ClockDrift(context: FaultReadContext<'_>) {
         #[serde(flatten)]
         pub(super) schedule: FaultSchedule,
-        /// The drift in parts per million: 200 gains 0.2 ms per second, -200 loses as much. Cheap
-        /// hardware drifts by up to 100, a bad virtual machine by 1000.
+        /// The clock drift in parts per million: 200 gains 0.2 ms per second, -200 loses as much.
+        /// Cheap hardware drifts by up to 100, a bad virtual machine by 1000.
         drift: f64 = required("200").between(-900_000, 9_000_000),
     }
 }

@@ -14,7 +14,8 @@ hbsim_base::table! {
     pub struct Crash(context: FaultReadContext<'_>) {
         #[serde(flatten)]
         pub(super) schedule: FaultSchedule,
-        /// What others notice about connections to the node.
+        /// Whether connections to the crashed node time out (its machine is down) or are refused
+        /// (only its process is gone).
         connections: AfterCrash = default(AfterCrash::TimeOut),
     }
 }

@@ -20,8 +20,8 @@ hbsim_base::table! {
         pub(super) nodes: Option<Target> = optional().such_as("n3"),
         /// The affected links in one direction.
         pub(super) links: Option<Links> = optional().such_as("{ from = \"n0..n4\", to = \"m0\" }"),
-        /// The only one of the network's channels that is affected. Without `nodes` and `links`,
-        /// all of its links are.
+        /// Limits the fault to one channel of the network. Without `nodes` and `links`, all links
+        /// of that channel are affected.
         channel: Option<Channel> = optional().such_as("backup").or("all channels"),
         /// The probability that a message is lost, in addition to the loss in `[network]`.
         pub(super) loss: f64 = default(0.0).between(0, 1).such_as("0.2"),
@@ -42,9 +42,9 @@ hbsim_base::table! {
 hbsim_base::table! {
     /// The links from some nodes to others, in one direction.
     pub(crate) struct Links(context: FaultReadContext<'_>) {
-        /// The senders.
+        /// The nodes at the sending end of the links.
         pub from: NodeSet = required("n0"),
-        /// The receivers.
+        /// The nodes at the receiving end of the links.
         pub to: NodeSet = required("m0"),
     }
 }

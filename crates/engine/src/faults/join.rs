@@ -11,13 +11,13 @@ use super::{EVENTS_PER_OCCURRENCE, FaultReadContext, FaultTiming, Target};
 use crate::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 hbsim_base::table! {
-    /// The node is no member until it joins. It is one of those in `[cluster]`.
+    /// A node joins the cluster during the run. It is one of the nodes in `[cluster]`.
     pub struct Join(context: FaultReadContext<'_>) {
-        /// The new nodes.
+        /// The nodes that join.
         nodes: Target = required("n3"),
-        /// When they join; or a random time between two.
+        /// When the nodes join: a fixed time, or a random time in a range.
         at: StartTime = required("2m"),
-        /// They join one by one, this far apart.
+        /// The nodes join one by one, this far apart.
         stagger: Option<Span> = optional().above(0).or("all at once"),
         #[serde(skip)]
         pub(super) timing: FaultTiming => FaultTiming::once(at, stagger),

@@ -16,7 +16,8 @@ hbsim_base::table! {
     pub struct Leave(context: FaultReadContext<'_>) {
         #[serde(flatten)]
         pub(super) schedule: FaultSchedule,
-        /// How long it still serves requests before it stops. That is part of `for`.
+        /// How long a leaving node still serves requests before it stops. This time is part of
+        /// `for`.
         drain: Span = default(Span::ZERO),
     }
     check Leave::check;

@@ -40,8 +40,8 @@ hbsim_base::table! {
         /// Which direction is blocked, as seen from the isolated nodes or from the first of two
         /// groups.
         direction: BlockedDirection = default(BlockedDirection::Both),
-        /// The only one of the network's channels that is blocked. Without `groups` and `isolate`,
-        /// the whole channel is down.
+        /// Limits the partition to one channel of the network. Without `groups` and `isolate`, the
+        /// whole channel is down.
         channel: Option<Channel> = optional().such_as("backup").or("all channels"),
         #[serde(flatten)]
         pub(super) timing: FaultTiming,

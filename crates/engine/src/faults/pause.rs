@@ -23,7 +23,8 @@ hbsim_base::table! {
         /// What is paused: the whole process; only the application, so that heartbeats continue; or
         /// only input and output, so that timeouts expire.
         scope: PauseScope = default(PauseScope::Process),
-        /// What the process handles first after the pause. Only if the whole process is paused.
+        /// What the process handles first after the pause: expired timeouts or waiting messages.
+        /// Only if the whole process is paused.
         on_resume: Option<ResumeOrder> = optional().or("that of `[topology]`"),
     }
     check Pause::check;

@@ -24,11 +24,11 @@ hbsim_base::table! {
     pub struct Replay(context: FaultReadContext<'_>) {
         /// The affected nodes.
         pub(super) nodes: Target = required("each"),
-        /// The length of the log. After this time it starts again.
+        /// The length of the log. After this time, the replay starts again.
         pub(crate) period: Span = required("12h").at_least(1),
         /// The time in the log at which the run starts.
         pub(super) offset: Option<Span> = optional().or("random for each node"),
-        /// What the log contains.
+        /// The events in the log, such as pauses and outages.
         pub(crate) events: Vec<ReplayEvent> = required("[{ kind = \"pause\", at = \"1m\", for = \"3s\" \
             }]"),
     }
@@ -38,18 +38,18 @@ hbsim_base::table! {
 hbsim_base::table! {
     /// An event in a log.
     pub struct ReplayEvent {
-        /// The node is cut off from all others, its process is paused, the messages that it sends
-        /// are late, or its links lose messages.
+        /// What happens to the node: it is cut off from all others, its process is paused, the
+        /// messages that it sends are late, or its links lose messages.
         pub(crate) kind: ReplayKind = required("pause"),
-        /// When it starts in the log.
+        /// When the event starts in the log.
         pub(crate) at: Span = required("1m"),
-        /// How long it lasts.
+        /// How long the event lasts.
         pub(crate) r#for: Span = required("3s").above(0),
         /// The additional latency. Only with `"latency"`, which requires it.
         pub(crate) latency: Option<Span> = optional(),
         /// The additional packet loss. Only with `"loss"`, which requires it.
         pub(crate) loss: Option<f64> = optional().between(0, 1),
-        /// Where to find it in the original log.
+        /// Where to find the event in the original log.
         #[serde(skip_serializing_if = "String::is_empty")]
         pub(crate) source: String = default(String::new()) => source.replace(char::is_control, " "),
     }

@@ -11,12 +11,13 @@ use super::{FaultReadContext, FaultSchedule};
 use crate::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 hbsim_base::table! {
-    /// The node takes longer to process each message. It handles one at a time, so a queue can grow.
-    /// For a delay without a queue, as in the row "slow" of `tune`, use `added_latency` of `degrade`.
+    /// The node takes longer to process each message. It handles one at a time, so a queue can
+    /// grow. For a delay without a queue, as in the row "slow" of `tune`, use `added_latency` of
+    /// `degrade`.
     pub struct Slow(context: FaultReadContext<'_>) {
         #[serde(flatten)]
         pub(super) schedule: FaultSchedule,
-        /// The additional time per message.
+        /// The additional processing time per message.
         pub(super) added_delay: FaultDuration = required("20ms").above(0),
     }
 }

@@ -24,16 +24,16 @@ use crate::protocol::{FaultContext, FaultEffect, FaultEvent, FaultTarget, Latenc
 hbsim_base::table! {
     /// When a fault starts, and how long it lasts.
     pub struct FaultTiming(context: FaultReadContext<'_>) {
-        /// When the fault starts; or a random time between two.
+        /// When the fault starts: a fixed time, or a random time in a range.
         at: Option<StartTime> = optional().such_as("2m"),
-        /// The fault starts again after this time.
+        /// The period of a recurring fault: the time from one start to the next.
         every: Option<Span> = optional().above(0).such_as("10m"),
         /// The fault occurs at random, with this mean time between failures.
         mtbf: Option<Span> = optional().above(0).such_as("2h"),
         /// How long the fault lasts.
         r#for: Option<FaultDuration> = optional().above(0).or("end of the run")
             .misnamed("duration"),
-        /// The fault goes through its nodes one by one, and starts this much later at each.
+        /// Makes a rolling fault, which hits its nodes one by one, this far apart.
         stagger: Option<Span> = optional().above(0).or("all at once"),
         /// How much later it starts at the last node than at the first.
         #[serde(skip)]
@@ -431,7 +431,7 @@ impl StartTime {
 hbsim_base::table! {
     /// A random time.
     struct RandomTime {
-        /// The earliest and the latest time.
+        /// The earliest and the latest time at which the fault can start.
         between: MinMax<Span> = required("[\"1m\", \"9m\"]"),
     }
     check RandomTime::check;

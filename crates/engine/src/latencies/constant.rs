@@ -13,7 +13,7 @@ use crate::protocol::{Random, Sampler};
 hbsim_base::table! {
     /// Always the same duration.
     pub struct Constant {
-        /// The duration.
+        /// The constant duration.
         value: Span = required("10ms"),
     }
 }

@@ -16,10 +16,10 @@ hbsim_base::table! {
     pub struct LatencyDistribution(loader: FileLoader) {
         #[serde(flatten)]
         distribution: DistributionKind,
-        /// A minimum that is added to every duration.
+        /// A constant that is added to every duration drawn from the distribution.
         #[serde(skip_serializing_if = "Span::is_zero")]
         floor: Span = default(Span::ZERO),
-        /// The maximum, including `floor`. Longer durations are reduced to it.
+        /// The maximum duration, including `floor`. Longer durations are reduced to it.
         cap: Option<Span> = optional(),
     }
     check LatencyDistribution::check;

@@ -30,13 +30,15 @@ use crate::protocol::Random;
 hbsim_base::table! {
     /// Measured values from a file. Each value is equally likely.
     pub struct Empirical(loader: FileLoader) {
-        /// The file, relative to the folder of the scenario.
+        /// The file of measured durations, relative to the folder of the scenario.
         file: String = required("durations.txt"),
-        /// The format of the file.
+        /// The format of the file of measured durations.
         format: Format = default(Format::Lines),
-        /// The column of a table: its name in the header, or its number if there is no header.
+        /// The column that holds the durations: its name in the header, or its number if there is
+        /// no header.
         column: Option<Column> = optional().or("required for `csv` and `tsv`"),
-        /// The unit of plain numbers. Without it, each value needs its own, such as `12.3ms`.
+        /// The unit of plain numbers in the file. Without it, each value needs its own, such as
+        /// `12.3ms`.
         unit: Option<Unit> = optional(),
         /// The values in ascending order; at least one.
         #[serde(skip)]

@@ -14,9 +14,9 @@ use super::DurationDistribution;
 use crate::protocol::Random;
 
 hbsim_base::table! {
-    /// The waiting time in a busy queue.
+    /// The exponential distribution: the waiting time in a busy queue.
     pub struct Exponential {
-        /// The mean.
+        /// The mean of the distribution.
         mean: Span = required("20ms").above(0),
         #[serde(skip)]
         mean_seconds: f64 => mean.seconds(),

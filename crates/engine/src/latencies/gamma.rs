@@ -16,11 +16,12 @@ use super::{DurationDistribution, mean_part_above};
 use crate::protocol::Random;
 
 hbsim_base::table! {
-    /// The sum of several exponential waiting times.
+    /// The gamma distribution: the sum of several exponential waiting times.
     pub struct Gamma {
-        /// The mean.
+        /// The mean of the distribution.
         mean: Span = required("20ms").above(0),
-        /// The number of waiting times.
+        /// The shape parameter k of the gamma distribution. 1 gives the exponential distribution,
+        /// and a larger k gives less variance.
         shape: f64 = required("2.0").between(0.01, 1000),
         /// The mean of one wait, in seconds.
         #[serde(skip)]

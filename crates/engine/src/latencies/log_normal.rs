@@ -21,16 +21,16 @@ use crate::protocol::rng::RandomByTime;
 use crate::protocol::{Random, Sampler};
 
 hbsim_base::table! {
-    /// The usual latency of a network. Takes `median` and `p99`, `median` and `sigma`, or `mean`
-    /// and `deviation`.
+    /// The log-normal distribution, which is typical of network latency. Takes `median` and `p99`,
+    /// `median` and `sigma`, or `mean` and `deviation`.
     pub struct LogNormal {
-        /// The median.
+        /// The median of the distribution.
         median: Option<Span> = optional().above(0).such_as("2ms"),
         /// The 99th percentile. Must exceed `median`.
         p99: Option<Span> = optional().above(0).such_as("40ms"),
         /// The standard deviation of the logarithm: 0.1 in a quiet network, 1 in a bad one.
         sigma: Option<f64> = optional().between(MIN_SIGMA, MAX_SIGMA).such_as("0.4"),
-        /// The mean.
+        /// The mean of the distribution.
         mean: Option<Span> = optional().above(0).such_as("5ms"),
         /// The standard deviation. `stddev` means the same.
         deviation: Option<Span> = optional().above(0).such_as("2ms").also_named("stddev"),

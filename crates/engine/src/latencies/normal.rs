@@ -20,7 +20,7 @@ use crate::protocol::Random;
 hbsim_base::table! {
     /// The normal distribution. Negative values become zero.
     pub struct Normal {
-        /// The mean.
+        /// The mean of the distribution.
         mean: Span = required("50ms"),
         /// The standard deviation. `stddev` means the same.
         deviation: Span = required("10ms").above(0).also_named("stddev"),

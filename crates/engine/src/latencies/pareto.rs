@@ -15,11 +15,12 @@ use super::DurationDistribution;
 use crate::protocol::Random;
 
 hbsim_base::table! {
-    /// A heavy tail.
+    /// The Pareto distribution, which has a heavy tail: a few durations are very long.
     pub struct Pareto {
-        /// The minimum.
+        /// The scale parameter of the Pareto distribution, which is its minimum.
         scale: Span = required("20ms").above(0),
-        /// At 2 or less the standard deviation is infinite, at 1 or less the mean is, too.
+        /// The shape parameter α of the Pareto distribution. A smaller α gives a heavier tail: at 2
+        /// or less the variance is infinite, and at 1 or less the mean is, too.
         shape: f64 = required("2.0").between(0.01, 1000),
         #[serde(skip)]
         scale_seconds: f64 => scale.seconds(),

@@ -13,9 +13,9 @@ use crate::protocol::Random;
 hbsim_base::table! {
     /// All durations between two limits are equally likely.
     pub struct Uniform {
-        /// The minimum.
+        /// The shortest duration.
         min: Span = required("5ms"),
-        /// The maximum. Must be longer than `min`.
+        /// The longest duration. Must exceed `min`.
         max: Span = required("15ms"),
         /// `max` − `min` in seconds.
         #[serde(skip)]

@@ -19,9 +19,11 @@ use crate::protocol::Random;
 hbsim_base::table! {
     /// The Weibull distribution.
     pub struct Weibull {
-        /// 63 % of all durations are at most this long.
+        /// The scale parameter λ of the Weibull distribution: 63 % of all durations are at most
+        /// this long.
         scale: Span = required("20ms").above(0),
-        /// Below 1, very long durations are more common.
+        /// The shape parameter k of the Weibull distribution. 1 gives the exponential distribution,
+        /// and a smaller k gives a heavier tail.
         shape: f64 = required("2.0").between(0.01, 1000),
         #[serde(skip)]
         scale_seconds: f64 => scale.seconds(),

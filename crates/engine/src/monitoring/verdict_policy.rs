@@ -18,12 +18,13 @@ hbsim_base::table! {
     pub struct VerdictPolicy {
         /// How long a node must be suspected before it is declared dead.
         pub confirm_after: Span = default(Span::ZERO),
-        /// Each confirmation takes longer by a random time of up to this length.
+        /// The maximum of a random time that is added to `confirm_after` for each suspicion.
         #[serde(skip_serializing_if = "Span::is_zero")]
         pub confirm_jitter: Span = default(Span::ZERO),
-        /// How long the heartbeats of a dead node must have returned before it is trusted again.
+        /// How long a node that was declared dead must send heartbeats before it is trusted again.
         pub probation: Span = default(Span::ZERO),
-        /// How many heartbeats in a row a dead node must send before it is trusted again.
+        /// How many heartbeats in a row must arrive before a node that was declared dead is trusted
+        /// again.
         pub successes: u32 = default(1).at_least(1),
         /// How long observers wait after a node has started, before they trust it again or have it
         /// restarted.
@@ -35,7 +36,7 @@ hbsim_base::table! {
         pub local_pause_guard: Option<PauseGuard> = default(GuardOrOff(None)).above(0)
             .or("`\"off\"`")
             => local_pause_guard.0,
-        /// How many nodes an observer may declare dead per time.
+        /// A rate limit on how many nodes an observer declares dead.
         pub limit: Option<VerdictLimit> = optional(),
     }
 }
@@ -67,10 +68,11 @@ hbsim_base::table! {
     /// After which pauses an observer declares no node dead, because the silence may be its own.
     #[derive(Copy, PartialEq)]
     pub struct PauseGuard {
-        /// Only longer pauses are noticed. Should be shorter than the timeout of the detector.
+        /// The guard only acts if the observer was paused for longer than this. Should be shorter
+        /// than the timeout of the detector.
         pub over: Span = required("2s").above(0),
-        /// How long after the pause no node is suspected or declared dead. At least one interval is
-        /// useful.
+        /// How long after its own pause an observer neither suspects a node nor declares one dead.
+        /// At least one interval is useful.
         pub hold: Span = required("30s").above(0),
     }
 }
@@ -176,17 +178,18 @@ impl<C> FromValue<C> for GuardOrOff {
 }
 
 hbsim_base::table! {
-    /// How many nodes an observer may declare dead per time.
+    /// A rate limit on how many nodes an observer declares dead.
     struct LimitKeys {
-        /// The average rate.
+        /// The highest average rate at which an observer declares nodes dead.
         rate: Option<Frequency> = optional().such_as("6/m"),
         /// How many nodes may be declared dead at once after a quiet time.
         burst: u32 = default(1).at_least(1).needs("rate"),
-        /// The share of suspected or dead nodes from which the observer distrusts itself.
+        /// The share of suspected or dead nodes at which an observer raises the alarm: it then
+        /// declares nodes dead only at `alarm_rate`.
         alarm: Option<f64> = optional().above(0).at_most(1).such_as("0.55"),
-        /// The number of such nodes that the alarm also needs.
+        /// The minimum number of suspected or dead nodes for the alarm.
         alarm_min: u32 = default(3).at_least(1).needs("alarm"),
-        /// The rate during the alarm; at most `rate`.
+        /// The rate at which nodes may be declared dead during the alarm; at most `rate`.
         alarm_rate: Frequency = default(Frequency::NONE).needs("alarm"),
     }
     one_of [rate] or [alarm] or [rate alarm];

@@ -13,13 +13,13 @@ hbsim_base::table! {
     /// The Gilbert-Elliott model: each direction of a link is good or bad for a random time.
     #[derive(Copy, PartialEq)]
     pub struct BurstLoss {
-        /// How long a link stays good on average.
+        /// The mean time that a link stays in the good state, between two bursts of packet loss.
         pub mean_good: Span = required("90s").above(0),
-        /// How long a link stays bad on average.
+        /// The mean time that a link stays in the bad state: the length of a burst of packet loss.
         pub mean_bad: Span = required("3s").above(0),
-        /// The probability that a good link loses a packet.
+        /// The probability of packet loss between bursts, in the good state of a link.
         pub loss_good: f64 = default(0.0).between(0, 1),
-        /// The probability that a bad link loses a packet.
+        /// The probability of packet loss during a burst, in the bad state of a link.
         pub loss_bad: f64 = default(1.0).between(0, 1),
     }
 }

@@ -312,8 +312,8 @@ hbsim_base::table! {
         /// A node leaves if its application does no work for this long. It returns when the
         /// application works again.
         stall_limit: Option<Span> = optional().above(0),
-        /// How often a node checks that any acknowledgement has arrived. Otherwise it closes its
-        /// connection.
+        /// How often a node checks that an acknowledgement has arrived. If none has since the last
+        /// check, the node closes its connection.
         connection_check: Option<Span> = optional().above(0),
         /// The mean time that a node needs to learn the address of a monitor that has taken over.
         /// Only with `reconnect_on = "late-reply"` in `[network]`.

@@ -278,7 +278,7 @@ hbsim_base::table! {
         globals: u32 = default(1).between(1, 100),
         /// How many global monitors must consider a node dead; at most `globals`.
         quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),
-        /// How coordinators report.
+        /// How coordinators report to the global monitors.
         uplink: Uplink = optional::<Uplink>()
             => uplink.unwrap_or(Uplink::with_interval(heartbeat_schedule.interval)),
         /// What a global monitor does with the nodes of a region that no longer reports: it keeps

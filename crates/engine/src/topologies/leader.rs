@@ -719,20 +719,23 @@ hbsim_base::table! {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule
             => context.schedule_with_default_interval(Span::from_millis(50)),
-        /// The minimum and the maximum time that a follower waits for a heartbeat. The minimum must
-        /// exceed `interval`. A single duration is the minimum, and the maximum is twice as long.
+        /// The range of the random time that a follower waits for a heartbeat before it starts an
+        /// election. The minimum must exceed `interval`. A single duration is the minimum, and the
+        /// maximum is twice as long.
         election_timeout: MinMax<Span> = default(ElectionTimeout(DEFAULT_ELECTION_TIMEOUT)).above(0)
             => election_timeout.0,
-        /// Whether a node asks for votes before it starts a new term.
+        /// Whether a node asks if it could win before it starts a new term (Raft's PreVote). A node
+        /// that was isolated then cannot depose a working leader.
         pub(crate) pre_vote: bool = default(false),
-        /// Whether a leader steps down if no majority replies within the minimum timeout.
+        /// Whether a leader steps down if no majority replies within the minimum election timeout.
         check_quorum: bool = default(false),
         /// Who sends heartbeats: the leader, or every node to every other.
         heartbeats: HeartbeatSenders = default(HeartbeatSenders::Leader),
-        /// Set if election timeouts count ticks of this length. Ticks stop while a node is paused.
+        /// The length of a tick, if election timeouts are counted in ticks. Ticks stop while a node
+        /// is paused.
         tick: Option<Span> = optional().above(0),
-        /// Who becomes candidate: the first node whose timeout expires, or the highest of those
-        /// without a leader.
+        /// Which node becomes a candidate: the first whose election timeout expires, or the one
+        /// with the highest number among those without a leader.
         candidate: CandidateRule = default(CandidateRule::First),
         /// How long a candidate needs to store its own vote, or waits for a higher one.
         election_delay: Span = default(Span::ZERO),

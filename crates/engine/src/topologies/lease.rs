@@ -451,9 +451,9 @@ hbsim_base::table! {
         /// The holder stops leading if it has tried in vain to renew the lease for this long.
         pub renew_deadline: Span = optional::<Span>().above(0).or("`interval`")
             => renew_deadline.unwrap_or(heartbeat_schedule.interval),
-        /// How long a node waits for the reply to one request. A later reply is ignored.
+        /// How long a node waits for a reply from the store of the lease. A later reply is ignored.
         ack_timeout: Option<Span> = optional().above(0).or("no limit"),
-        /// How long it still accepts writes after it has given up.
+        /// How long a leader still accepts writes after it has given up its lease.
         demotion_takes: Span = default(Span::ZERO),
         /// The shortest and the longest time after which a candidate reads the lease again.
         poll_every: Option<MinMax<Span>> = optional().above(0).or("the store tells all nodes"),

@@ -299,15 +299,15 @@ hbsim_base::table! {
     pub struct Peers(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
-        /// How many nodes watch each node; all others in a smaller cluster. More survive more
-        /// crashes, but cost more messages.
+        /// How many nodes watch each node; all others in a smaller cluster. More observers tolerate
+        /// more simultaneous crashes, but cost more messages.
         observers: ObserversPerMember = optional::<ObserversPerMember>().at_least(1)
             .or("`3`, fewer in a small cluster")
             => observers.unwrap_or(ObserversPerMember::Count(context.up_to_three_others())),
-        /// The next nodes on the ring, or nodes at random distances that stay the same.
+        /// Which nodes watch a node: the next ones on the ring, or nodes at fixed random distances.
         observer_choice: Option<ObserverChoice> = default(ObserverChoice::Ring)
             => (observers != ObserversPerMember::All).then_some(observer_choice),
-        /// Nodes send heartbeats to their observers, or are probed by them.
+        /// Whether nodes send heartbeats to their observers, or are probed by them.
         direction: HeartbeatDirection = default(HeartbeatDirection::Push),
         /// How many observers must declare a node dead before it is dead for the cluster.
         quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),

@@ -266,14 +266,14 @@ hbsim_base::table! {
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         #[serde(flatten)]
         monitors: Monitors,
-        /// How long a monitor waits for a reply. The next probe waits for this one to end. Without
-        /// this key, only the detector `misses` ignores later replies.
+        /// How long a monitor waits for the reply to a probe. The next probe waits for this one to
+        /// end. Without this key, only the detector `misses` ignores later replies.
         probe_timeout: Option<Span> = optional().above(0).or("`\"1s\"`, at most `interval`"),
         /// The same with its default.
         #[serde(skip)]
         pub reply_wait: Span => probe_timeout.unwrap_or(usual_wait(heartbeat_schedule.interval)),
-        /// How long a monitor waits for its connection. `probe_timeout` then starts when the
-        /// connection is open. Only with `connection = "per-request"`.
+        /// The connect timeout of a probe. `probe_timeout` then starts when the connection is open.
+        /// Only with `connection = "per-request"`.
         pub connect_within: Option<Span> = optional().above(0).or("part of `probe_timeout`"),
         /// The interval after a probe that has failed. Only with `schedule = "fixed-delay"`.
         retry_interval: Option<Span> = optional().above(0).or("`interval`"),

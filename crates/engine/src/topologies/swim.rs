@@ -792,42 +792,48 @@ hbsim_base::table! {
         /// `interval`.
         probe_timeout: Span = optional::<Span>().above(0).or("`\"500ms\"`, at most `interval` / 2")
             => probe_timeout.unwrap_or(default_probe_timeout(heartbeat_schedule.interval)),
-        /// How many others it asks. Each costs up to four messages.
+        /// How many other nodes are asked to ping a node whose direct ack is late. Each costs up to
+        /// four messages.
         indirect_probes: u32 = default(3).at_most(MAX_PICKED),
-        /// Pings all others in a shuffled order, or a random one each time.
+        /// Whether a node pings the others round-robin in a shuffled order, or a random one each
+        /// time.
         order: ProbeOrder = default(ProbeOrder::Shuffled),
         /// The time between two gossip messages; `"0s"` for none.
         gossip_interval: Span = default(Span::from_millis(200)),
         /// How many nodes receive each gossip message.
         gossip_fanout: u32 = default(3).between(1, MAX_PICKED),
-        /// A node sends each update this number × ⌈log₁₀(N + 1)⌉ times.
+        /// The retransmit multiplier: a node sends each update this number × ⌈log₁₀(N + 1)⌉ times,
+        /// in a cluster of N nodes.
         retransmit_mult: u32 = default(4).between(1, 10_000),
-        /// A suspicion lasts at least this number × max(1, log₁₀ N) intervals, unless `[detector]`
-        /// has a `timeout`. With 0 there is none.
+        /// The suspicion multiplier: with N nodes, a suspicion lasts at least this number × max(1,
+        /// log₁₀ N) intervals, unless `[detector]` has a `timeout`. With 0, nodes are declared dead
+        /// without a suspicion.
         suspicion_mult: u32 = default(DEFAULT_SUSPICION_MULT).at_most(10_000),
-        /// How many times longer it lasts while nobody confirms it. Only with `lifeguard`.
+        /// How many times longer a suspicion lasts while no other node confirms it. Only with
+        /// `lifeguard`.
         suspicion_max_mult: u32 = default(6).between(1, 10_000),
-        /// Whether to use the Lifeguard extensions.
+        /// Whether to use the Lifeguard extensions of SWIM, which reduce the false positives that a
+        /// slow observer causes.
         lifeguard: bool = default(true),
         /// The time between two full state exchanges; `"0s"` for none. Longer above 32 nodes.
         push_pull_interval: Span = default(Span::from_secs(30)),
         /// How long dead nodes still receive gossip. Then they are forgotten.
         gossip_to_dead: Span = default(Span::from_secs(30)),
-        /// How often a dead node is tried again, as Serf does; `"0s"` for never. Then a long
-        /// partition does not heal.
+        /// The time between two attempts to reconnect to a dead node, as in Serf. With `"0s"` there
+        /// are none, so a long partition does not heal.
         reconnect_interval: Span = default(Span::ZERO),
         /// Whether a node also pings over TCP if the direct ack is late. The first retransmission
         /// follows after 200 ms.
         tcp_fallback: bool = default(false),
-        /// The size of one update. memberlist needs 29 bytes and two names.
+        /// The size of one membership update. memberlist needs 29 bytes and two names.
         entry_bytes: u32 = default(12).between(1, MAX_ENTRY_BYTES),
-        /// A message takes as many updates as fit into this size.
+        /// The size limit of a message, which carries as many membership updates as fit.
         packet_bytes: u32 = default(1400).at_most(MAX_DATAGRAM_BYTES),
         #[serde(skip)]
         updates_per_message: usize => (packet_bytes
             .saturating_sub(heartbeat_schedule.heartbeat_bytes) / entry_bytes) as usize,
         /// When a node counts as dead for the cluster: when any node considers it dead, or when
-        /// most live ones do. It changes no message.
+        /// most live ones do. The messages are the same either way.
         verdict_by: VerdictBy = default(VerdictBy::Majority),
         /// Replaces the time of a suspicion that follows from `suspicion_mult`.
         #[serde(skip)]

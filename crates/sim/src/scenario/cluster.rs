@@ -40,7 +40,7 @@ hbsim_base::table! {
             .such_as("{ eu = 100, us = 200 }")
             => regions.map_or(Vec::new(), |regions| regions.0),
 
-        /// The regions of the monitors, global monitors or stores. They are taken in turn.
+        /// The regions in which the monitors, global monitors or stores are placed, round-robin.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         monitors_in: Vec<String> = optional::<RegionNames>().needs("regions")
             .or("all regions, as they are written").misnamed("monitor_region")

@@ -28,7 +28,7 @@ const BUILT_IN: [(&str, &str); 5] = [
 hbsim_base::table! {
     /// How the network and the processes behave.
     pub struct Conditions(context: FaultReadContext<'_>) {
-        /// A short name.
+        /// A short name for the conditions.
         pub name: String = required::<Description>("office") => name.0,
         /// The words with which results name the conditions, such as `"in a cloud zone"`.
         pub(crate) about: String = optional::<Description>().or("`\"in NAME\"`")
@@ -52,7 +52,7 @@ hbsim_base::table! {
 hbsim_base::table! {
     /// A fault of conditions.
     pub(crate) struct NamedFault(context: FaultReadContext<'_>) {
-        /// What results call it, such as `"host updates"`.
+        /// The name of the fault in results, such as `"host updates"`.
         pub name: String = required::<Description>("host updates") => name.0,
         /// What happens.
         #[serde(flatten)]

@@ -9,15 +9,15 @@ use serde::Serialize;
 
 // `cluster.rs` explains the syntax of `table!`.
 hbsim_base::table! {
-    /// A goal: a metric must stay below or above a limit. The unfavourable end of its 95 % confidence interval
-    /// counts.
+    /// A goal: a metric must stay below or above a limit. The unfavourable end of its 95 %
+    /// confidence interval counts.
     #[derive(PartialEq)]
     pub struct Expectation {
-        /// The name of a column of summary.csv.
+        /// The metric that the goal limits: the name of a column of summary.csv.
         pub metric: Metric = required("detection_s_p99"),
-        /// The upper limit. A duration is converted to seconds.
+        /// The upper limit for the metric. A duration is converted to seconds.
         pub below: Option<ExpectationLimit> = optional().such_as("20s").misnamed("max"),
-        /// The lower limit. A duration is converted to seconds.
+        /// The lower limit for the metric. A duration is converted to seconds.
         pub above: Option<ExpectationLimit> = optional().such_as("1s").misnamed("min"),
     }
     one_of [below] or [above] or [below above];

@@ -42,8 +42,8 @@ hbsim_base::table! {
         /// The properties of all links and channels that have no others.
         #[serde(flatten)]
         pub default: DeliveryConfig => context.inherited.clone(),
-        /// The size of the largest packet. A larger message travels in several, and each can be
-        /// lost.
+        /// The maximum packet size in bytes. A larger message travels in several packets, and each
+        /// can be lost.
         pub(crate) mtu: u32 = config::default(USUAL_MTU).between(SMALLEST_MTU, MAX_DATAGRAM_BYTES),
         /// Whether heartbeats and probes share a connection, or each opens its own. Only with
         /// `"tcp"`.
@@ -54,18 +54,20 @@ hbsim_base::table! {
         /// heartbeat or probe without a reply. With `"silence"`, a pause of the sender counts, too.
         reconnect_on: Option<ReconnectOn> = optional().or("`\"stuck-packet\"`")
             .needs("reconnect_after"),
-        /// The minimum and the maximum wait before the new connection is opened.
+        /// The minimum and the maximum wait before a sender reconnects.
         reconnect_delay: Option<MinMax<Span>> = optional().or("no wait"),
-        /// A new connection is replaced, too, if its handshake takes this long.
+        /// How long the handshake of a new connection may take before the sender opens another.
         connect_timeout: Option<Span> = optional().above(0).or("`\"131s\"`"),
-        /// What an observer does when the other end closes a lasting connection.
+        /// What an observer does when a node closes a lasting connection: ignore that, suspect the
+        /// node at once, or probe it.
         pub(crate) on_disconnect: Option<DisconnectPolicy> = optional().or("`\"ignore\"`"),
         /// How many channels must deliver heartbeats for a node to be trusted.
         pub(crate) required_channels: Option<u32> = optional().at_least(1).or("`1`")
             .needs("channels"),
-        /// Other properties for all links between two regions, in both directions.
+        /// The latency, packet loss and transport of all links between regions, in both directions.
         pub(crate) between_regions: Option<DeliveryConfig> = optional(),
-        /// Links with other properties. If several match a link, the last one applies.
+        /// Links with their own latency, packet loss or transport. If several entries match a link,
+        /// the last one applies.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         pub(crate) links: Vec<LinkConfig> = config::default(Vec::new())
             .at_most(Network::MAX_OVERRIDES as u32),
@@ -106,12 +108,12 @@ impl Keyword for ConnectionUse {}
 impl Keyword for ReconnectOn {}
 
 hbsim_base::table! {
-    /// Other properties for some links, in one direction. Missing keys have the value from
-    /// `[network]`.
+    /// The latency, packet loss and transport of some links, in one direction. Missing keys have
+    /// the value from `[network]`.
     pub struct LinkConfig(context: NetworkReadContext<'_>) {
-        /// The senders.
+        /// The nodes at the sending end of the links.
         pub(super) from: NodeSet = required("n3"),
-        /// The receivers.
+        /// The nodes at the receiving end of the links.
         pub(super) to: NodeSet = required("m0"),
         #[serde(flatten)]
         delivery: DeliveryConfig,

@@ -17,7 +17,7 @@ hbsim_base::table! {
         #[serde(skip_serializing_if = "Vec::is_empty")]
         pub(super) names: Vec<Description> = optional::<Vec<Description>>().such_as("[\"downinter\"]")
             => names.unwrap_or_default(),
-        /// Which results would be different with it.
+        /// Which results would be different if the omitted behaviour were simulated.
         pub(super) affects: Affected = optional::<Affected>().or("`\"verdicts\"` with `names`, or else `\"nothing\"`")
             => affects.unwrap_or(if names.is_empty() { Affected::Nothing } else { Affected::Verdicts }),
         /// What the real system does, or what to set instead.

@@ -45,38 +45,44 @@ const NODES: &str = "nodes";
 hbsim_base::table! {
     /// A setting of a real system.
     pub struct Parameter {
-        /// Its name in the documentation of the system. Formulas write `_` for a space.
+        /// The name of the setting in the documentation of the system. Formulas write `_` for a
+        /// space.
         pub name: String = required::<Description>("session.timeout.ms") => name.0,
-        /// Whether `hbsim tune` varies it as the interval or as the timeout.
+        /// Whether `hbsim tune` varies the parameter as the interval or as the timeout.
         pub role: Option<ParameterRole> = optional(),
-        /// In which direction `hbsim tune` changes it before the interval and the timeout.
+        /// In which direction `hbsim tune` changes the parameter, before it changes the interval
+        /// and the timeout.
         pub series: Option<SeriesDirection> = optional(),
-        /// What the number 1 means, if it is a duration.
+        /// The unit of a parameter that is a duration, such as `"1ms"`.
         pub unit: Option<Span> = optional().above(0),
-        /// Its default in the system. With 0, it is off while the scenario lacks its keys.
+        /// The default of the parameter in the real system. With 0, the parameter is off while the
+        /// scenario lacks its keys.
         pub default: f64 = required("45000"),
-        /// `hbsim tune` tries multiples of this. Only these are valid, unless its `line` has a
-        /// unit.
+        /// The step size of the parameter: `hbsim tune` tries its multiples. Only these are valid,
+        /// unless `line` has a unit.
         pub step: f64 = config::default(1.0).above(0),
-        /// Its lowest value.
+        /// The lowest value of the parameter.
         pub min: Option<f64> = optional().or("`step`"),
-        /// Its highest value.
+        /// The highest value of the parameter.
         pub max: Option<f64> = optional(),
-        /// The key of the scenario that it stands for, or a formula of several keys.
+        /// The key of the scenario that the parameter stands for, or a formula of several keys.
         equals: Formula = required("detector.timeout"),
-        /// What it accepts instead of numbers. `default` is then a position in this list, from 0.
+        /// The words that the parameter accepts instead of numbers. `default` is then a position in
+        /// this list, from 0.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         pub words: Vec<Words> = config::default(Vec::new()),
         /// Other keys that depend on parameters.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         sets: Vec<DependentKey> = config::default(Vec::new()),
-        /// The value that `hbsim tune` gives it when it changes a parameter in this formula.
+        /// A formula for the value that `hbsim tune` gives this parameter when it changes another
+        /// one in the formula.
         pub follows: Option<Formula> = optional().such_as("ttl / 3"),
-        /// Its line in the configuration of the system. `{}` stands for the number.
+        /// The line that sets the parameter in the configuration of the system. `{}` stands for the
+        /// number.
         line: Description = required("session.timeout.ms={}"),
-        /// Where this line belongs.
+        /// Where the configuration line belongs, such as the name of a file.
         place: Description = required("consumer.properties"),
-        /// Further lines without which it does not take effect.
+        /// Further configuration lines without which the parameter has no effect.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         needs: Vec<NeededLine> = config::default(Vec::new()),
         /// Its value; `None` if the scenario no longer has its keys.
@@ -114,12 +120,12 @@ impl Keyword for SeriesDirection {}
 hbsim_base::table! {
     /// A key that is calculated again when a parameter in its formula is set.
     struct DependentKey {
-        /// Its path in the scenario.
+        /// The path of the dependent key in the scenario.
         key: String = required("detector.check.every"),
-        /// A formula of parameters. One that uses `nodes`, the size of the cluster, always replaces
-        /// its key.
+        /// The value of the dependent key, as a formula of parameters. A formula that uses `nodes`,
+        /// the size of the cluster, always replaces its key.
         to: Formula = required("session.timeout.ms / 8"),
-        /// A condition for parameters.
+        /// The condition on parameters under which this entry applies.
         when: Option<Formula> = optional().or("always"),
     }
 }
@@ -133,9 +139,9 @@ impl DependentKey {
 hbsim_base::table! {
     /// Values of a parameter that mean the same for a simulation.
     pub struct Words {
-        /// Their names in the documentation of the system.
+        /// The names of equivalent values in the documentation of the system.
         names: Vec<Description> = required("[\"httpGet\", \"grpc\"]"),
-        /// The value of the key in `equals`.
+        /// The value that the words in `names` give to the key in `equals`.
         means: String = required("application"),
     }
 }
@@ -143,11 +149,11 @@ hbsim_base::table! {
 hbsim_base::table! {
     /// A line that must be pasted together with that of a parameter.
     struct NeededLine {
-        /// The line. `{}` stands for the number of the parameter.
+        /// A further configuration line. `{}` stands for the number of the parameter.
         line: Description = required("maxSessionTimeout={}"),
-        /// Where it belongs.
+        /// Where the configuration line belongs, such as the name of a file.
         place: Option<Description> = optional().or("that of the parameter"),
-        /// A condition for parameters.
+        /// The condition on parameters under which this entry applies.
         when: Option<Formula> = optional().or("always"),
     }
 }
@@ -155,11 +161,11 @@ hbsim_base::table! {
 hbsim_base::table! {
     /// Values of parameters that the system refuses, or that are known to cause problems.
     pub struct Rule {
-        /// A condition for parameters.
+        /// The condition on parameters under which this entry applies.
         when: Formula = required("session.timeout.ms <= heartbeat.interval.ms"),
-        /// Why the system refuses these values.
+        /// Why the system refuses values that meet the condition `when`.
         error: Option<Description> = optional(),
-        /// What can go wrong with these values.
+        /// What can go wrong with values that meet the condition `when`.
         warning: Option<Description> = optional(),
     }
     one_of [error] or [warning];

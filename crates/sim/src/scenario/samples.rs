@@ -7,7 +7,7 @@ use hbsim_base::units::Span;
 hbsim_base::table! {
     /// What trials with the real system have shown.
     pub struct Samples {
-        /// The kinds of faults that it was given.
+        /// The kinds of faults that were injected into the real system.
         pub faults: Vec<SampledFault> = required("[\"crash\", \"pause\"]"),
         /// The faults that did harm although the model survives them.
         #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -19,11 +19,11 @@ hbsim_base::table! {
     /// A fault that has got a live node of the real system declared dead.
     #[derive(Copy)]
     pub struct RecordedHarm {
-        /// Its kind.
+        /// The kind of the harmful fault.
         pub fault: SampledFault = required("outage"),
-        /// How long it lasted, or what a delay added to a round trip.
+        /// How long the fault lasted, or what a delay added to a round trip.
         pub length: Span = required("6s").above(0),
-        /// The timeout that the system had.
+        /// The timeout that the real system had in the trial.
         pub timeout: Span = required("9s").above(0),
     }
 }

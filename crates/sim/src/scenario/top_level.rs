@@ -24,18 +24,18 @@ use super::{
 hbsim_base::table! {
     /// The keys of a scenario that are not in a table.
     pub(super) struct ScenarioKeys(file_name: String) {
-        /// The name in tables and reports.
+        /// The name of the scenario in tables and reports.
         pub name: String = optional::<ScenarioName>().or("name of the file")
             => name.map_or_else(|| file_name.clone(), |name| name.0),
         /// The question that the scenario answers.
         pub about: Description = default(Description::default()),
         /// What to look for in the result.
         pub notice: Description = default(Description::default()),
-        /// What to change next.
+        /// A suggestion of what to change in the scenario next.
         pub r#try: Description = default(Description::default()),
         /// What the preset of a real system is based on, such as `"measured against etcd 3.4.23"`.
         pub evidence: Description = default(Description::default()),
-        /// What trials with that system have shown.
+        /// What trials with the real system have shown.
         pub samples: Option<Samples> = optional(),
         /// The seed of all random numbers. The same seed gives the same result on every machine.
         pub seed: u64 = default(1),
@@ -43,7 +43,8 @@ hbsim_base::table! {
         pub duration: Span = default(Span::from_secs(600)).above(0),
         /// The time at the start of each run that is not measured.
         pub warmup: Span = default(Span::ZERO),
-        /// The number of independent runs. More give narrower 95 % confidence intervals; 10 to 1000 are usual.
+        /// The number of independent runs. More runs give narrower confidence intervals; 10 to 1000
+        /// are usual.
         pub replications: u32 = default(1).between(1, 1_000_000),
     }
     check ScenarioKeys::check;

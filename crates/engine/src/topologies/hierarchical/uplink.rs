@@ -13,7 +13,7 @@ hbsim_base::table! {
         /// is usual.
         pub(super) interval: Span = optional::<Span>().above(0).or("that of the topology")
             => interval.unwrap_or(context.heartbeat_schedule.interval),
-        /// Reports a dead node immediately, or with the next regular report.
+        /// Whether a coordinator reports a dead node immediately, or with its next regular report.
         pub(super) report: Reporting = default(Reporting::Event),
         /// When a silent coordinator is considered dead.
         detector: UplinkDetector = default(DEFAULT_DETECTOR).or("3 misses"),
@@ -43,7 +43,7 @@ hbsim_base::kinds! {
 hbsim_base::table! {
     /// A number of missed reports, and a margin.
     struct UplinkMisses {
-        /// How many in a row.
+        /// After how many missed reports in a row a coordinator is considered dead.
         misses: u32 = default(3).at_least(1),
         /// Additional time for a late report.
         margin: Span = default(Span::ZERO),
@@ -51,9 +51,9 @@ hbsim_base::table! {
 }
 
 hbsim_base::table! {
-    /// A fixed time.
+    /// A fixed timeout after the last report.
     struct UplinkTimeout {
-        /// The longest time between two reports.
+        /// How long a coordinator may be silent before it is considered dead.
         timeout: Span = required("15s").above(0),
     }
 }

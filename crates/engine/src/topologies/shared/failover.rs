@@ -26,11 +26,12 @@ hbsim_base::table! {
         /// How often the active node announces itself.
         #[serde(skip)]
         interval: Span => context.heartbeat_schedule.interval,
-        /// How long the active node may be silent before a standby replaces it; at least
-        /// `interval`.
+        /// How long the active monitor or coordinator may be silent before a standby replaces it;
+        /// at least `interval`.
         takeover_timeout: Span = optional::<Span>().above(0).or("3 intervals")
             => takeover_timeout.unwrap_or(interval.times(3)),
-        /// How much longer the takeover takes, as with an election, fencing or the end of a lease.
+        /// How long a standby waits after `takeover_timeout` before it takes over, as for an
+        /// election, fencing or the end of a lease.
         election_delay: Span = default(Span::ZERO),
     }
     check Failover::check;

@@ -29,11 +29,15 @@ hbsim_base::table! {
     pub struct HeartbeatSchedule {
         /// The time between two heartbeats or probes of a node.
         pub interval: Span = default(Span::SECOND).above(0).or("`\"1s\"`, for `leader` `\"50ms\"`"),
-        /// Each node starts at a random time within the interval, or all at the same time.
+        /// Whether each node sends its first heartbeat at a random time within the interval, or all
+        /// nodes send at the same time.
         pub phase: Phase = default(Phase::Random),
-        /// Measures the interval on a fixed grid, or from the end of the previous heartbeat.
+        /// Whether heartbeats are due at a fixed rate, or one interval after the previous heartbeat
+        /// has ended.
         pub schedule: IntervalMode = default(IntervalMode::FixedRate),
-        /// Random change of each interval: `[-0.1, 0.1]` is up to 10 % shorter or longer.
+        /// A random shift of each heartbeat, as a share of the interval. With `[-0.1, 0.1]`, each
+        /// is up to 10 % early or late, so two heartbeats can be 1.2 intervals apart at a fixed
+        /// rate. With a fixed delay, each wait is 0.9 to 1.1 intervals.
         pub jitter: Option<MinMax> = optional::<MinMax>().above(-1).below(1)
             .such_as("[-0.1, 0.1]")
             => jitter.filter(|bounds| *bounds != MinMax::default()),

@@ -34,7 +34,7 @@ hbsim_base::table! {
         /// How many monitors must declare a node dead before it is dead for the cluster; at most
         /// `monitors`.
         quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),
-        /// All monitors watch the nodes, or one is active and the others are standbys.
+        /// Whether all monitors watch the nodes, or one is active and the others are standbys.
         redundancy: Redundancy = default(Redundancy::All),
         /// Whether nodes also watch the monitors. Doubles the messages. Not with standbys.
         pub(crate) watch_monitors: bool = default(false),

@@ -22,10 +22,11 @@ hbsim_base::table! {
         /// The probability that a packet is lost.
         pub loss: f64 = optional::<f64>().between(0, 1).or("`0.0`")
             => loss.unwrap_or(context.inherited.loss),
-        /// Additional losses that come in bursts.
+        /// Additional packet loss that comes in bursts (the Gilbert-Elliott model).
         pub(crate) bursts: Option<BurstLoss> = optional::<BurstLoss>()
             => bursts.or(context.inherited.bursts),
-        /// Lost messages are gone, or are sent again.
+        /// The transport protocol. With UDP, a lost message is gone. TCP retransmits it, and later
+        /// messages wait for it.
         transport: TransportKind = optional::<TransportKind>().or("`\"udp\"`")
             => transport.unwrap_or(context.inherited.transport),
         /// The first retransmission timeout. Only with `"tcp"`.
