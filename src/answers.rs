@@ -23,6 +23,8 @@ mod detail_files;
 mod expectations;
 mod explain;
 mod findings;
+mod harms;
+mod labels;
 mod portable_scenario;
 mod predictions;
 pub(crate) mod rare_faults;

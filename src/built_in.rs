@@ -42,7 +42,7 @@ macro_rules! built_in {
 
 /// The scenarios with which `hbsim list` begins. They show detection time, and the three usual
 /// causes of false positives.
-const FOR_NEWCOMERS: [&str; 5] = ["first", "game", "lossy-network", "gc-pauses", "split-brain"];
+const FOR_NEWCOMERS: [&str; 4] = ["first", "lossy-network", "gc-pauses", "split-brain"];
 const START_HEADING: &str = "Start here";
 
 /// The example scenarios.
@@ -396,10 +396,13 @@ pub(crate) fn lesson_of(exercise: &str) -> Vec<String> {
     let heading = format!("{exercise}\n\n");
     let lesson = LESSONS.split("\n## ").find_map(|section| section.strip_prefix(&heading));
     let Some(lesson) = lesson else { return Vec::new() };
-    lesson
-        .split("\n\n")
-        .map(|paragraph| paragraph.trim().replace('\n', " ").replace('`', ""))
-        .collect()
+    lesson.split("\n\n").map(|paragraph| paragraph.trim().replace('\n', " ")).collect()
+}
+
+/// Whether this is the text of a built-in scenario that teaches something. In an edited copy, the
+/// author's notes may no longer be true.
+pub(crate) fn is_lesson(text: &str) -> bool {
+    scenarios_and_sweeps().any(|one| one.text == text && !one.path.starts_with("systems/"))
 }
 
 #[cfg(test)]

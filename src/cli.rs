@@ -84,13 +84,15 @@ enum Command {
     /// Simulate a scenario and report the results
     Run(Box<run::RunArguments>),
     /// Simulate a scenario with many combinations of settings
+    ///
+    /// Settings that differ in several keys can be named cases of the file: see hbsim help cases.
     Sweep(Box<sweep::SweepArguments>),
     /// Review your timeouts, and recommend others if they miss a goal
     Tune(Box<tune::TuneArguments>),
     /// Simulate several scenarios side by side
     #[command(after_help = "Goals in [[expect]] are ignored.")]
     Compare(compare::CompareArguments),
-    /// Open the playground: an essay, a calculator and an editor
+    /// Open the playground (first build its page with packages/web/build)
     Play(Box<play::PlayArguments>),
     /// List the built-in scenarios and real systems
     List(list::ListArguments),

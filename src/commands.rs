@@ -13,6 +13,7 @@ mod command_line;
 mod compare;
 mod conditions;
 mod describe;
+mod exercise;
 mod experiment;
 mod explain;
 mod help;
@@ -44,7 +45,7 @@ use hbsim_report::Report;
 pub(crate) use help::explain_name;
 pub use input::ScenarioInput;
 pub(crate) use job::Job;
-pub(crate) use list::{list_all, list_presets, list_scenarios, list_sweeps};
+pub(crate) use list::{list_all, list_first_steps, list_presets, list_scenarios, list_sweeps};
 pub use request::Request;
 #[cfg(test)]
 pub(crate) use run::timeline;

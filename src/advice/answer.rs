@@ -71,7 +71,7 @@ impl Advice {
                 caveats(scenario, notes::assumptions(self)),
                 Section::new(
                     "To count false positives over a longer time",
-                    [Block::Lines(self.sweep_command.clone())],
+                    [Block::next_command("", &self.sweep_command)],
                 ),
             ],
             footer,

@@ -17,15 +17,16 @@ mod tables;
 
 use hbsim_base::statistics::{Bounds, Estimate};
 use hbsim_base::units::{Span, short_duration};
-use hbsim_report::{Block, Report};
+use hbsim_report::{Block, DataTable, Presence, Report};
 use hbsim_sim::results::Metric;
 use hbsim_sim::scenario::Scenario;
 
 use super::Summary;
 use super::basis::Basis;
-use super::causes::{CAUSES, FAILURE_CAUSES, main_causes};
+use super::causes::{CAUSES, FAILURE_CAUSES};
 use super::expectations::{ExpectationResult, Grade};
 use super::findings::Finding;
+use super::harms::HARMS;
 use super::rare_faults::RareFault;
 use super::setup::{FaultLengths, conditions_text, fault_names};
 use super::uncertainty::{format_estimate, with_rounded_ends};
@@ -33,7 +34,7 @@ pub(super) use charts::{bar_charts, form_grid};
 use columns::{
     Column, DETECTION, FAILED_REQUESTS, FALSE_POSITIVE_RATE, FALSE_POSITIVES, main_columns,
 };
-pub(super) use keys::Key;
+pub(super) use keys::{Key, Timing};
 pub(super) use notes::below_table;
 use notes::{column_notes, remarks};
 pub(super) use sentences::setup_sentence;
@@ -77,6 +78,9 @@ pub(crate) struct Alternative {
     rare_faults: Vec<RareFault>,
     /// The first thing that went wrong in its runs, such as overload.
     finding: Option<Finding>,
+    harms: Vec<Metric>,
+    /// The main causes of its false positives, and those of its failed requests.
+    causes: [String; 2],
     /// Why the interval of its false positives is wide.
     burst_sentence: Option<String>,
     /// Sentences about what the real system does differently.
@@ -113,6 +117,8 @@ impl Alternative {
             node_seconds: f64::from(scenario.watched_nodes()) * measured.seconds(),
             rare_faults: summary.rare_faults.clone(),
             finding: summary.findings.first().copied(),
+            harms: summary.harms.clone(),
+            causes: [summary.main_causes(&CAUSES), summary.main_causes(&FAILURE_CAUSES)],
             burst_sentence: summary.burst_sentence.clone(),
             omissions: summary.omission_sentences(),
             goals: summary.goals.clone(),
@@ -129,8 +135,10 @@ impl Alternative {
     /// other metric then seems to have no value in that row.
     pub(crate) fn keep_what_is_shown(&mut self, row: usize, chosen: &[Metric]) {
         if row >= MAX_ROWS {
-            let is_drawn =
-                |metric| charts::COLUMNS.iter().any(|(_, column)| column.metric == metric);
+            let is_drawn = |metric| {
+                HARMS.contains(&metric)
+                    || charts::COLUMNS.iter().any(|(_, column)| column.metric == metric)
+            };
             // These decide which columns the table has, if all rows have them or agree on them.
             let chooses_columns =
                 [Metric::Crashes, Metric::FalsePositivesPerNodeDay, Metric::OutOfSight];
@@ -152,8 +160,13 @@ impl Alternative {
             chosen: chosen.to_vec(),
         };
         let notes = column_notes(&table, &main_columns(&table)).join(" ");
-        let charts = bar_charts(&table).into_iter().map(Block::Chart);
+        let charts = bar_charts(&table).shown.into_iter().map(Block::Chart);
         [main_table(&table), Block::Note(notes)].into_iter().chain(charts).collect()
+    }
+
+    /// Whether a goal is not shown to be met, or the row could not be simulated at all.
+    pub(crate) fn misses_goal(&self) -> bool {
+        !self.has_runs() || Grade::of_all(&self.goals).is_some_and(|grade| grade != Grade::Met)
     }
 
     fn has_runs(&self) -> bool {
@@ -202,18 +215,13 @@ impl Alternative {
 
     /// The main causes of its false positives or failed requests; empty for other columns.
     fn causes(&self, column: Column) -> String {
-        let count = |metric| self.value(metric).unwrap_or(0.0);
-        let causes = if [FALSE_POSITIVES, FALSE_POSITIVE_RATE].contains(&column) {
-            main_causes(CAUSES.map(|cause| (cause.name, count(cause.metric))))
+        let [of_false_positives, of_failed_requests] = &self.causes;
+        if [FALSE_POSITIVES, FALSE_POSITIVE_RATE].contains(&column) {
+            of_false_positives.clone()
         } else if FAILED_REQUESTS.contains(&column) {
-            main_causes(FAILURE_CAUSES.map(|cause| (cause.name, count(cause.metric))))
+            of_failed_requests.clone()
         } else {
-            Vec::new()
-        };
-        match &causes[..] {
-            [only] => (*only).to_owned(),
-            // The usual table has no room for two long names.
-            several => several.join(", ").replace("packet loss", "loss"),
+            String::new()
         }
     }
 
@@ -221,7 +229,7 @@ impl Alternative {
         self.cell_with(column, |value| column.format(value))
     }
 
-    /// Whether its cell has an interval in brackets. Only the text shows that, because an interval
+    /// Whether its cell has an interval in parentheses. Only the text shows that, because an interval
     /// is left out if its ends look the same after rounding.
     fn shows_interval(&self, column: Column) -> bool {
         self.cell(column).ends_with(')')
@@ -277,7 +285,8 @@ impl Alternatives {
     /// `sentences`. Its `notes` go below the table.
     pub(super) fn report(&self, sentences: Vec<String>, notes: Vec<String>) -> Report {
         let mut overview = vec![main_table(self), below_table(self, &main_columns(self), notes)];
-        overview.extend(charts::all(self).into_iter().map(Block::Chart));
+        let charts = charts::all(self);
+        overview.extend(charts.shown.into_iter().map(Block::Chart));
 
         let mut answer = finding_sentences(self);
         for omission in self.all.iter().flat_map(|one| &one.omissions) {
@@ -294,21 +303,34 @@ impl Alternatives {
         let subtitle = setup_sentence(self);
         let mut setup = vec![subtitle.clone()];
         setup.extend(common_cost_sentence(self));
-        // If there is nothing else to say, the description of the setup becomes the answer.
-        if answer.is_empty() {
-            answer.push(setup.remove(0));
-        }
         Report {
             question: "How fast, how often wrong, at what cost?".to_owned(),
             answer: answer.join("\n"),
             setup: setup.join(" "),
             overview,
+            spare_charts: charts.spare,
             chosen_charts: self.chosen.len(),
             details: vec![details(self)],
             remarks: remarks(self),
             ..Report::default()
         }
         .with_subtitle(&subtitle)
+    }
+
+    /// Lets CSV have whatever the table shows, even without `--all-columns`.
+    pub(super) fn with_shown_columns(&self, mut data: DataTable) -> DataTable {
+        for shown in main_columns(self) {
+            for column in data.columns.iter_mut().filter(|one| one.presence == Presence::OnRequest)
+            {
+                let suffix = column.name.strip_prefix(shown.metric.name());
+                if suffix == Some("")
+                    || (shown.has_interval && matches!(suffix, Some("_low" | "_high")))
+                {
+                    column.presence = Presence::WithValue;
+                }
+            }
+        }
+        data
     }
 
     /// One finding of each kind that occurs, in the order of [`Finding`].

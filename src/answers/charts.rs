@@ -16,8 +16,15 @@ pub(crate) const CHARTS_OF_RUN: [&str; 9] = [
     "crash",
     "timeline",
 ];
-pub(crate) const CHARTS_OF_SETTINGS: [&str; 5] =
-    ["false-positives", "detection", "messages", "busiest-node", "failed-requests"];
+pub(crate) const CHARTS_OF_SETTINGS: [&str; 7] = [
+    "false-positives",
+    "detection",
+    "messages",
+    "bytes",
+    "busiest-node",
+    "failed-requests",
+    "harm",
+];
 pub(crate) const CHARTS_OF_TUNE: [&str; 1] = ["trade-off"];
 
 /// An axis of numbers.

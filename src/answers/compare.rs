@@ -110,7 +110,7 @@ pub(crate) fn comparison_report(
     Report {
         title: "Comparison".to_owned(),
         footer: vec![format!("digest {digest}")],
-        data,
+        data: scenarios.with_shown_columns(data),
         ..report
     }
 }

@@ -11,18 +11,20 @@
 
 use hbsim_base::statistics::{Estimate, Interval, observations_to_bound};
 use hbsim_base::units::{counted, format_number, format_seconds, precise_number};
-use hbsim_report::{Block, MET, MISSED, NOT_SHOWN, Remark, Report, ReportTable};
+use hbsim_report::{Block, MET, MISSED, NOT_SHOWN, NextStep, Remark, Report, ReportTable};
+use hbsim_sim::cell::CellResult;
 use hbsim_sim::results::{
     CrashOutcome, CrashRecord, DetectedBy, Estimates, Metric, MetricFormula, RunRecord, Statistic,
 };
-use hbsim_sim::scenario::{Affected, Expectation, Scenario};
+use hbsim_sim::scenario::{Affected, Expectation};
 
 use super::Summary;
 use super::causes::CAUSES;
 use super::findings::Finding;
+use super::setup::list_text;
 use super::uncertainty::with_interval;
 use super::why::format_time;
-use crate::built_in::lesson_of;
+use crate::built_in::{self, lesson_of};
 
 /// What the runs show of a goal, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -253,7 +255,7 @@ fn why_missed_by_unnoticed_crash(expectation: &Expectation, summary: &Summary) -
 /// Explains why there is no interval, and what to do about it.
 fn why_no_interval(metric: Metric, value: f64, runs: u32) -> &'static str {
     match metric.formula() {
-        _ if runs == 1 => "one run gives no interval: use more replications",
+        _ if runs == 1 => "one run gives no confidence interval: use more replications",
         _ if metric == Metric::Availability && value == 1.0 => {
             "no request failed, so the extent of an outage is unknown: simulate longer, or add \
              faults"
@@ -269,7 +271,9 @@ fn why_no_interval(metric: Metric, value: f64, runs: u32) -> &'static str {
             "it never happened, so its extent is unknown: simulate longer, or set an expectation \
              for a rate, such as false_positives_per_node_day"
         }
-        _ => "events occurred in only one run, which gives no interval: use more replications",
+        _ => {
+            "events occurred in only one run, which gives no confidence interval: use more replications"
+        }
     }
 }
 
@@ -326,12 +330,12 @@ fn expectation_text(expectation: &Expectation, format: fn(f64) -> String) -> Str
 }
 
 /// Adds to a report whether the goals of its scenario are met. `why_command` asks about that
-/// scenario.
+/// scenario. An exercise is not solved if it has `forbidden_changes`.
 pub(crate) fn add_goals(
     report: &mut Report,
-    scenario: &Scenario,
+    CellResult { scenario, records }: &CellResult,
     summary: &Summary,
-    records: &[RunRecord],
+    forbidden_changes: &[String],
     why_command: &str,
 ) {
     let results = &summary.goals;
@@ -340,15 +344,20 @@ pub(crate) fn add_goals(
     }
 
     let are_all_met = results.iter().all(|result| result.grade == Grade::Met);
-    report.missed_goal = !are_all_met;
-    let sentence = grade_sentence(results);
+    report.missed_goal = !are_all_met || !forbidden_changes.is_empty();
+    let mut sentence = grade_sentence(results);
+    if !forbidden_changes.is_empty() {
+        let keys = list_text(forbidden_changes);
+        sentence = format!("This does not solve the exercise, because {keys} must not change.");
+        report.remarks.push(Remark { is_important: true, ..Remark::for_data(&sentence) });
+    }
     report.grade = vec![Block::Paragraph(sentence), Block::Table(table_of(results))];
 
     // A student who has solved an exercise gets its lesson, and otherwise its task again.
-    if scenario.is_exercise() {
-        let texts =
-            if are_all_met { lesson_of(&scenario.name) } else { vec![scenario.suggestion.clone()] };
-        report.grade.extend(texts.into_iter().map(Block::Paragraph));
+    if scenario.is_exercise() && report.missed_goal {
+        report.grade.push(Block::Paragraph(scenario.suggestion.clone()));
+    } else if scenario.is_exercise() {
+        report.grade.extend(lesson_of(&scenario.name).iter().map(|text| lesson_block(text)));
     }
 
     // For each upper limit that is not met, point to the first incident that `why` can explain.
@@ -368,13 +377,27 @@ pub(crate) fn add_goals(
             cases.push(case);
         }
     }
-    report.grade.extend(cases.iter().cloned().map(Block::Lines));
+    report.grade.extend(cases.iter().map(|[text, command]| Block::next_command(text, command)));
 
     for result in results {
         let is_important = result.grade != Grade::Met;
         report.remarks.push(Remark { is_important, ..Remark::for_data(result.text()) });
     }
-    report.remarks.extend(cases.into_iter().map(Remark::for_data));
+    report.remarks.extend(cases.iter().map(|case| Remark::for_data(case.join("\n"))));
+}
+
+/// A paragraph that ends in a command is a next step.
+fn lesson_block(markdown: &str) -> Block {
+    let Some((text, command)) = markdown.strip_suffix('`').and_then(|rest| rest.rsplit_once(" `"))
+    else {
+        return Block::Paragraph(markdown.replace('`', ""));
+    };
+    let scenario = command.strip_prefix("hbsim run ").filter(|name| built_in::find(name).is_some());
+    Block::NextStep(NextStep {
+        text: text.replace('`', ""),
+        command: command.to_owned(),
+        scenario: scenario.map(str::to_owned),
+    })
 }
 
 /// When a run first had a failure that counts against this metric, and the command that shows it.
@@ -384,7 +407,7 @@ fn first_case(
     run: &RunRecord,
     first_missed: Option<(u32, &CrashRecord)>,
     why_command: &str,
-) -> Option<String> {
+) -> Option<[String; 2]> {
     use CrashOutcome::{Pending, Unnoticed, Unobserved};
     let first_crash = |is_wanted: &dyn Fn(&CrashRecord) -> bool| {
         let crashes = &run.outcome.crashes;
@@ -421,9 +444,10 @@ fn first_case(
     let separator =
         if why_command.len() + options.len() < hbsim_report::WIDTH { " " } else { " \\\n    " };
     let time = format_time(at);
-    Some(format!(
-        "The first {case} is in run {number}, at {time}:\n{why_command}{separator}{options}"
-    ))
+    Some([
+        format!("The first {case} is in run {number}, at {time}:"),
+        format!("{why_command}{separator}{options}"),
+    ])
 }
 
 fn grade_sentence(results: &[ExpectationResult]) -> String {

@@ -138,12 +138,12 @@ pub(crate) fn predicted_detection(scenario: &Scenario) -> Option<String> {
 const HEADINGS: [&str; 8] = [
     "scenario",
     "#nodes",
-    "#heartbeat\ninterval",
+    "#heartbeat interval",
     "#timeout",
-    "#detection\nbest",
+    "#detection best",
     "#mean",
     "#worst",
-    "#messages\nper s",
+    "#messages per s",
 ];
 
 const DATA_COLUMNS: [&str; 14] = [

@@ -19,7 +19,7 @@ use hbsim_sim::model::{SilentRegion, TopologyConfig};
 use hbsim_sim::results::{Metric, RunRecord};
 use hbsim_sim::scenario::Scenario;
 
-use super::setup::{all_values, author_notes, cluster_text, few_runs_note, subtitle_text};
+use super::setup::{AuthorNotes, all_values, cluster_text, few_runs_note, subtitle_text};
 use super::uncertainty::format_estimate;
 use super::{Alternative, ChartData, Summary, Timeline, caveats, conditions_notes};
 use chart_data::DAY;
@@ -28,8 +28,7 @@ use chart_data::DAY;
 pub(crate) struct RunReport<'a> {
     /// The values that the request has set.
     pub assignments: &'a [Assignment],
-    /// Whether the request has changed what is simulated.
-    pub is_changed: bool,
+    pub author_notes: AuthorNotes,
     /// The scenario.
     pub scenario: &'a Scenario,
     /// The estimates.
@@ -58,7 +57,7 @@ impl RunReport<'_> {
         overview.extend(chart.map(Block::Chart));
         overview.extend(few_runs_note(self.summary.replications).map(Block::Note));
 
-        Report {
+        let mut report = Report {
             title: self.scenario.name.clone(),
             question: "How fast, how often wrong, at what cost?".to_owned(),
             answer: headline::answer(self),
@@ -68,8 +67,9 @@ impl RunReport<'_> {
             details: if with_details { self.details(timeline) } else { Vec::new() },
             footer: vec![format!("digest {}", self.summary.digest)],
             ..Report::default()
-        }
-        .with_subtitle(&subtitle_text(self.scenario, self.summary.replications))
+        };
+        self.author_notes.add_to(&mut report, self.scenario);
+        report.with_subtitle(&subtitle_text(self.scenario, self.summary.replications))
     }
 
     fn details(&self, timeline: Option<&Timeline<'_>>) -> Vec<Section> {
@@ -83,7 +83,6 @@ impl RunReport<'_> {
         more.extend(charts::messages_over_time(self));
 
         vec![
-            author_notes(self.scenario, self.is_changed),
             Section::new("More charts", more.into_iter().map(Block::Chart)),
             Section::new("One run", timeline.into_iter().flat_map(Timeline::blocks)),
             Section::new("Metrics of all runs together", self.metric_blocks()),

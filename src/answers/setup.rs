@@ -9,7 +9,7 @@
 use hbsim_base::units::{
     MinMax, Span, counted, format_bytes, format_number, format_seconds, percent, short_duration,
 };
-use hbsim_report::{Block, Remark, Section};
+use hbsim_report::{Block, Remark, Report, Section};
 use hbsim_sim::model::{
     Authority, CheckSchedule, DetectionModel, DetectorKind, FaultConfig, HeartbeatTimestamp,
     NodeRole, TopologyConfig,
@@ -411,18 +411,65 @@ pub(super) fn range_text(low: f64, high: f64, format: impl Fn(f64) -> String) ->
     if low == high { low } else { format!("{low} to {high}") }
 }
 
-/// What the author of the scenario says about it. After a change it may be wrong, and is left out.
-pub(super) fn author_notes(scenario: &Scenario, is_changed: bool) -> Section {
-    let mut notes = vec![("", &scenario.about)];
-    // An exercise shows its task beside the grade instead.
-    if !scenario.is_exercise() {
-        notes.extend([("Notice: ", &scenario.notice), ("Try: ", &scenario.suggestion)]);
+/// Where an answer shows `about`, `notice` and `try`.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum AuthorNotes {
+    /// Below the result. The details have further things to try.
+    Lesson,
+    AmongDetails,
+    /// Nowhere, because the request has changed the scenario.
+    Outdated,
+}
+
+impl AuthorNotes {
+    pub(crate) fn add_to(self, report: &mut Report, scenario: &Scenario) {
+        let mut notice = scenario.notice.as_str();
+        let mut suggestion = scenario.suggestion.as_str();
+        if self == AuthorNotes::Outdated {
+            return;
+        } else if scenario.is_exercise() {
+            // Its task stands beside the grade.
+            suggestion = "";
+        } else if self == AuthorNotes::Lesson {
+            let (first, further) = suggestion.split_at(end_of_first_suggestion(suggestion));
+            // It goes before the charts that only a page shows.
+            let is_no_chart = |block: &Block| !matches!(block, Block::Chart(_));
+            let end = if report.overview.iter().filter(|block| !is_no_chart(block)).count() > 1 {
+                report.overview.iter().rposition(is_no_chart).map_or(0, |last| last + 1)
+            } else {
+                report.overview.len()
+            };
+            report.overview.splice(end..end, notice_and_suggestion(notice, first.trim_end()));
+            (notice, suggestion) = ("", further);
+        }
+
+        let about = (!scenario.about.is_empty()).then(|| Block::Paragraph(scenario.about.clone()));
+        let blocks = about.into_iter().chain(notice_and_suggestion(notice, suggestion));
+        report.details.insert(0, Section::new("About this scenario", blocks));
     }
-    let notes = notes.into_iter().filter(|(_, text)| !text.is_empty() && !is_changed);
-    Section::new(
-        "About this scenario",
-        notes.map(|(start, text)| Block::Paragraph(format!("{start}{text}"))),
-    )
+}
+
+fn notice_and_suggestion(notice: &str, suggestion: &str) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    if !notice.is_empty() {
+        blocks.push(Block::Paragraph(format!("Notice: {notice}")));
+    }
+    if !suggestion.is_empty() {
+        blocks.push(Block::next_command(format!("Try: {suggestion}"), ""));
+    }
+    blocks
+}
+
+/// A suggestion is a sentence with an option, and those after it that have none or only add one.
+fn end_of_first_suggestion(text: &str) -> usize {
+    let mut end = 0;
+    for sentence in text.split_inclusive(". ") {
+        if sentence.contains("--") && text[..end].contains("--") && !sentence.starts_with("Add ") {
+            break;
+        }
+        end += sentence.len();
+    }
+    end
 }
 
 /// With fewer runs, intervals are unreliable.
@@ -430,14 +477,17 @@ const RUNS_FOR_RELIABLE_INTERVALS: u32 = 10;
 
 /// A warning for readers of CSV and JSON if there are too few runs.
 pub(super) fn few_runs_remark(runs: u32) -> Option<Remark> {
-    (runs < RUNS_FOR_RELIABLE_INTERVALS)
-        .then(|| Remark::for_data("warning: 95 % confidence intervals are unreliable with fewer than 10 runs"))
+    (runs < RUNS_FOR_RELIABLE_INTERVALS).then(|| {
+        Remark::for_data(
+            "warning: 95 % confidence intervals are unreliable with fewer than 10 runs",
+        )
+    })
 }
 
 /// A warning if there are too few runs.
 pub(super) fn few_runs_note(runs: u32) -> Option<String> {
     (runs < RUNS_FOR_RELIABLE_INTERVALS)
-        .then(|| "Use --replications 10 or more for reliable intervals.".to_owned())
+        .then(|| "Use --replications 10 or more for reliable confidence intervals.".to_owned())
 }
 
 /// All values of the scenario, including the defaults.

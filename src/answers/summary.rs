@@ -13,11 +13,14 @@ use hbsim_sim::results::{Digest, Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::{Affected, Omission, Scenario};
 
 use self::ResultColumn::{
-    DecidedBy, FirstFinding, Goals, High, Low, Note, Replications, RunsDigest, Value,
+    CauseOfFailedRequests, DecidedBy, FirstFinding, Goals, High, Low, MainCause, Note,
+    Replications, RunsDigest, Value,
 };
 use super::basis::Basis;
+use super::causes::{CAUSES, FAILURE_CAUSES, NamedCause, main_causes};
 use super::expectations::{ExpectationResult, Grade, check_expectation};
 use super::findings::{Finding, IMPOSSIBLE};
+use super::harms::notable_harms;
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::few_runs_remark;
 use super::uncertainty::burst_sentence;
@@ -42,6 +45,8 @@ pub struct Summary {
     pub(crate) rare_faults: Vec<RareFault>,
     /// What went wrong in the runs, besides false positives.
     pub(crate) findings: Vec<Finding>,
+    /// The metrics of further harm that is notable, such as a split brain.
+    pub(super) harms: Vec<Metric>,
     /// A sentence that explains a high upper limit of the false positives, if the reason is a
     /// random fault that can evict many nodes at once.
     pub(crate) burst_sentence: Option<String>,
@@ -99,6 +104,7 @@ impl Summary {
             preset_omissions: scenario.omissions(has_restart_loop),
             setting: setting_cells(scenario),
             findings: Finding::all_in(scenario, records, &estimates),
+            harms: notable_harms(scenario, records, &estimates),
             burst_sentence: burst_sentence(scenario, records, &estimates),
             replications: records.len() as u32,
             estimates,
@@ -113,10 +119,13 @@ impl Summary {
     }
 
     /// The estimate as people read it. The interval of a count assumes that its events are random,
-    /// so it is left out if all runs agree.
+    /// so it is left out if all runs agree, or if a single run cannot show that. A maximum has no
+    /// upper limit anyway.
     pub(crate) fn estimate_for_display(&self, metric: Metric) -> Option<Estimate> {
         let mut estimate = self.estimate(metric)?;
-        if self.constant_counts.contains(&metric) {
+        let is_single_count = self.replications == 1 && estimate.value > 0.0;
+        let is_maximum = metric.formula().is_maximum() || metric == Metric::DetectionMax;
+        if self.constant_counts.contains(&metric) || is_single_count || is_maximum {
             estimate.interval = None;
         }
         Some(estimate)
@@ -148,7 +157,7 @@ impl Summary {
 
     /// `summary.csv` with this summary as its only row. See [`Self::empty_table`] for `requested`.
     pub(crate) fn table(&self, requested: &[Metric]) -> DataTable {
-        let mut table = Summary::empty_table(&[], requested);
+        let mut table = Summary::empty_table(&[], &[requested, &self.harms].concat());
         table.push(self.cells());
         table
     }
@@ -178,12 +187,19 @@ impl Summary {
             Low(metric) => number_cell(interval(metric).map(|ends| ends.low)),
             High(metric) => number_cell(interval(metric).map(|ends| ends.high)),
             FirstFinding => self.findings.first().map_or("", |finding| finding.mark()).to_owned(),
+            MainCause => self.main_causes(&CAUSES),
+            CauseOfFailedRequests => self.main_causes(&FAILURE_CAUSES),
             DecidedBy => self.basis.decided_by.to_owned(),
             Note => self.basis.note(),
             Goals => Grade::of_all(&self.goals).map_or("", Grade::name).to_owned(),
             RunsDigest => self.digest(),
         }));
         cells
+    }
+
+    pub(super) fn main_causes(&self, causes: &[NamedCause]) -> String {
+        main_causes(causes.iter().map(|cause| (cause.name, self.estimates.total(cause.metric))))
+            .join(", ")
     }
 
     /// The result columns of a combination that cannot be simulated.
@@ -224,6 +240,9 @@ enum ResultColumn {
     /// The word for the first finding, such as `overload`. One is enough, because findings are
     /// ordered so that a cause comes before its consequences.
     FirstFinding,
+    /// What most false positives come from.
+    MainCause,
+    CauseOfFailedRequests,
     DecidedBy,
     /// What else the numbers depend on, or why a combination cannot be simulated.
     Note,
@@ -240,6 +259,8 @@ impl ResultColumn {
             Low(metric) => format!("{}_low", metric.name()),
             High(metric) => format!("{}_high", metric.name()),
             FirstFinding => "finding".to_owned(),
+            MainCause => "main_cause".to_owned(),
+            CauseOfFailedRequests => "main_cause_of_failed_requests".to_owned(),
             DecidedBy => "decided_by".to_owned(),
             Note => "note".to_owned(),
             Goals => "goals".to_owned(),
@@ -279,6 +300,7 @@ const CORE_COLUMNS: &[ResultColumn] = &[
     Value(Metric::FalseDowntime),
     DecidedBy,
     Value(Metric::WrongOpinions),
+    MainCause,
 ];
 
 /// These follow in scenarios that have such things as regions, a leader or clients.
@@ -299,6 +321,7 @@ const FURTHER_COLUMNS: &[ResultColumn] = &[
     Value(Metric::UnfinishedFailovers),
     Value(Metric::FailedRequests),
     Value(Metric::FailedRequestsPerMonth),
+    CauseOfFailedRequests,
     Value(Metric::Availability),
     Value(Metric::ConflictingWrites),
     Value(Metric::CollapsedRuns),

@@ -8,14 +8,14 @@
 //! with the label `500ms`, and `confirm_after_s` with the number 0.5.
 
 use hbsim_base::units::exact_seconds;
-use hbsim_report::{Report, column_name};
+use hbsim_report::{DataTable, Report, column_name};
 use hbsim_sim::model::FaultConfig;
 use hbsim_sim::results::Metric;
-use hbsim_sim::scenario::{NODES_KEY, Scenario, TOPOLOGY_KIND};
+use hbsim_sim::scenario::{NODES_KEY, ParameterRole, Scenario, TOPOLOGY_KIND, is_within};
 use hbsim_sim::sweep::SweepAxis;
 
-use super::alternatives::{Alternative, Alternatives, Key, form_grid};
-use super::setup::{author_notes, places_text};
+use super::alternatives::{Alternative, Alternatives, Key, Timing, form_grid};
+use super::setup::places_text;
 use super::summary::SETTING_COLUMNS;
 use super::{Summary, caveats, conditions_notes};
 
@@ -29,13 +29,13 @@ const CORE_KEYS: [(&str, &str); 5] = [
 ];
 
 /// The report of a sweep. Its rows have a label for each column of each axis. `first` is the
-/// scenario of the first row, and `is_changed` says whether the request has changed the file.
+/// scenario of the first row, and `data` the table for CSV.
 pub(crate) fn sweep_report(
     mut rows: Vec<Alternative>,
     chosen: &[Metric],
     axes: &[SweepAxis],
     first: &Scenario,
-    is_changed: bool,
+    data: DataTable,
 ) -> Report {
     for row in &mut rows {
         row.labels = labels_by_axis(axes, std::mem::take(&mut row.labels));
@@ -46,7 +46,9 @@ pub(crate) fn sweep_report(
     for (position, path) in paths.iter().enumerate() {
         let name = unique_name(path, &paths).trim_end_matches(".kind");
         let name = by_kind_of_fault(name, first).unwrap_or(name.to_owned());
-        keys.push(Key::new(&name, position, &rows));
+        let mut key = Key::new(&name, position, &rows);
+        key.timing = timing_of(path, first);
+        keys.push(key);
     }
 
     // A key with the same value in all rows gets a note instead of a column.
@@ -57,21 +59,37 @@ pub(crate) fn sweep_report(
     for Key { name, values, .. } in constant {
         notes.push(format!("All settings have {name} {}.", values[0]));
     }
+    let mut limits = Vec::new();
     // Whoever sweeps the size of the cluster may expect to see overload.
     if paths.iter().any(|path| path == NODES_KEY)
         && first.load().is_none()
         && rows.iter().all(|one| one.estimate(Metric::QueueWaitMean).is_none())
     {
-        notes.push("Overload is not simulated, because there is no cluster.capacity.".to_owned());
+        limits.push("Overload is not simulated, because there is no cluster.capacity.".to_owned());
     }
 
-    let settings = Alternatives { noun: "setting", keys, all: rows, chosen: chosen.to_vec() };
+    let noun = if paths == ["case"] { "case" } else { "setting" };
+    let settings = Alternatives { noun, keys, all: rows, chosen: chosen.to_vec() };
     let mut report = settings.report(Vec::new(), notes);
-    let places = places_text(first).map(|places| format!("In the first setting, {places}."));
-    report.details.push(caveats(first, Vec::from_iter(places)));
+    limits.extend(places_text(first).map(|places| format!("In the first {noun}, {places}.")));
+    report.details.push(caveats(first, limits));
     report.overview.extend(conditions_notes(first));
-    report.details.insert(0, author_notes(first, is_changed));
-    Report { title: first.name.clone(), ..report }
+    Report { title: first.name.clone(), data: settings.with_shown_columns(data), ..report }
+}
+
+/// Whether a key trades detection time for false positives, and how.
+fn timing_of(path: &str, scenario: &Scenario) -> Option<Timing> {
+    const TIMEOUTS: [&str; 3] =
+        ["detector.threshold", "topology.election_timeout", "topology.suspicion_mult"];
+
+    let parameter = scenario.parameters.iter().find(|one| one.name == path);
+    match parameter.and_then(|one| one.role) {
+        Some(ParameterRole::Timeout) => Some(Timing::Timeout),
+        Some(ParameterRole::Interval) => Some(Timing::Interval),
+        None if scenario.is_timeout_key(path) || TIMEOUTS.contains(&path) => Some(Timing::Timeout),
+        None if path == "topology.interval" => Some(Timing::Interval),
+        None => is_within(path, "detector").then_some(Timing::Detector),
+    }
 }
 
 /// Whether the keys of a sweep allow a heat map. `labels` has their values in each setting.

@@ -47,7 +47,7 @@ pub(super) fn run_report(text: &str, changes: &[&str]) -> Report {
     let summary = &Summary::of(scenario, records);
     RunReport {
         assignments: &[],
-        is_changed: false,
+        author_notes: super::setup::AuthorNotes::AmongDetails,
         scenario,
         summary,
         records,

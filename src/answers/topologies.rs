@@ -66,16 +66,16 @@ impl TopologiesReport<'_> {
         overview.extend(conditions_notes(own));
         if let Some(command) = &self.sweep_command {
             let hint = "To compare at equal detection times, read the curves of a sweep:";
-            overview.extend([Block::Note(hint.to_owned()), Block::Code(command.clone())]);
+            overview.push(Block::next_command(hint, command));
         }
         // Topologies differ most in their load, so that comes first.
         let mut charts = bar_charts(&topologies);
-        charts.sort_by_key(|chart| match chart.name.as_str() {
+        charts.shown.sort_by_key(|chart| match chart.name.as_str() {
             "busiest-node" => 0,
-            "messages" => 1,
+            "messages" | "bytes" => 1,
             _ => 2,
         });
-        overview.extend(charts.into_iter().map(Block::Chart));
+        overview.extend(charts.shown.into_iter().map(Block::Chart));
 
         let mut report = topologies.report(self.sentences(&summaries), Vec::new());
         report.details.push(caveats(own, places));
@@ -87,7 +87,8 @@ impl TopologiesReport<'_> {
             question: "Which topology?".to_owned(),
             overview,
             footer: vec![format!("digest {digest}")],
-            data: self.data_table(&summaries),
+            spare_charts: charts.spare,
+            data: topologies.with_shown_columns(self.data_table(&summaries)),
             ..report
         }
         .with_subtitle(&setup_sentence(&topologies))
@@ -137,7 +138,9 @@ impl TopologiesReport<'_> {
                 let worst = row.worst_node.as_ref()?;
                 Some(if worst.undetected > 0.0 { worst.role.clone() } else { "none".to_owned() })
             });
-            add("  crashes missed", |row| Some(percent(row.worst_node.as_ref()?.undetected)));
+            add("crashes missed without it", |row| {
+                Some(percent(row.worst_node.as_ref()?.undetected))
+            });
         }
         if self.differ_in(detector_cell) {
             add("detector", |row| Some(detector_cell(&row.variant.scenario).to_owned()));

@@ -157,11 +157,15 @@ impl ExperimentOptions {
             }
             output.note_unwritten_files();
         }
-        let (report, stored, report_files, mut workspace) = result?;
+        let (mut report, stored, report_files, mut workspace) = result?;
+        report.has_file = !output.report.is_empty();
 
         // A file that cannot be written must cost neither the other files nor the answer.
         let written = output.write_report_files(report_files, &report);
         let printed = output.print(job, &report, &mut workspace);
+        if stored.is_ok() && written.is_ok() && !output.quiet {
+            note_written(&output.file_names());
+        }
         if let Some(journal) = workspace.journal.path()
             && journal.exists()
             && !output.quiet
@@ -266,10 +270,13 @@ impl OutputOptions {
         result
     }
 
+    fn file_names(&self) -> Vec<String> {
+        self.out.iter().chain(&self.report).map(|path| shown(path)).collect()
+    }
+
     /// After Ctrl-C, an earlier file of the same name must not be taken for the new one.
     fn note_unwritten_files(&self) {
-        let mut names = Vec::from_iter(self.out.as_deref().map(shown));
-        names.extend(self.report.iter().map(|path| shown(path)));
+        let names = self.file_names();
         let were = match names.len() {
             0 => return,
             1 => "was",
@@ -343,6 +350,12 @@ impl OutputOptions {
             }
         }
         Ok(Status::of(report))
+    }
+}
+
+pub(super) fn note_written(names: &[String]) {
+    if !names.is_empty() {
+        print_to_stderr(format_args!("wrote {}", list_text(names)));
     }
 }
 

@@ -16,22 +16,22 @@ const COMMAND_GROUPS: [(&str, &[&str]); 4] = [
     ("Other commands", &["merge", "generate", "help"]),
 ];
 
-/// The options that are not needed every day, by purpose. All others come first, under "Options".
+/// The options that are not needed every day, by purpose. All others come first, under "Options",
+/// and are the only ones that `-h` shows.
 /// Options of one purpose are declared in several structs, so clap's attributes cannot order them.
-const OPTION_GROUPS: [(&str, &[&str]); 5] = [
+const OPTION_GROUPS: [(&str, &[&str]); 4] = [
     ("Network and pauses", &["conditions", "ping", "gc"]),
-    ("Runs", &["replications", "seed"]),
     (
         "Details of the output",
-        &["chart", "title", "all", "all_columns", "detections", "traffic", "replace", "quiet"],
+        &["chart", "title", "all_columns", "detections", "traffic", "replace", "quiet"],
     ),
     ("Events of one run", &["trace", "traced_run", "from", "until", "of", "among", "max_events"]),
     ("Large simulations", &["dry_run", "resume", "threads", "memory", "shard", "no_fast_path"]),
 ];
 
-const EXAMPLES: &str = "  hbsim run first
-  hbsim sweep first --sweep interval=1s,2s --sweep timeout=5s,10s
-  hbsim tune etcd-raft";
+const EXAMPLES: &str = "  hbsim run lossy-network
+  hbsim sweep gc-pauses --sweep timeout=2s,4s,8s
+  hbsim tune etcd-raft --survive 2s";
 
 #[derive(Args)]
 pub(super) struct HelpArguments {
@@ -56,12 +56,17 @@ pub(super) fn help(arguments: &HelpArguments, mut program: Command) -> Result<St
 
 /// Puts the options of a command under their headings.
 pub(super) fn with_grouped_options(mut command: Command) -> Command {
+    /// So many options are read at a glance.
+    const FEW_OPTIONS: usize = 12;
+
+    let is_long = command.get_arguments().count() > FEW_OPTIONS;
     for (heading, names) in OPTION_GROUPS {
         for (position, name) in names.iter().enumerate() {
             if command.get_arguments().any(|option| option.get_id() == name) {
                 // This moves the option to the end, so the headings appear in the order above.
-                command = command
-                    .mut_arg(name, |option| option.help_heading(heading).display_order(position));
+                command = command.mut_arg(name, |option| {
+                    option.help_heading(heading).display_order(position).hide_short_help(is_long)
+                });
             }
         }
     }

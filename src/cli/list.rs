@@ -6,13 +6,18 @@ use hbsim_base::error::Error;
 
 use super::printing::{OutputFormat, Status};
 use crate::built_in::{BuiltIn, SYSTEMS};
-use crate::commands::{Request, Session, list_all, list_presets, list_scenarios, list_sweeps};
+use crate::commands::{
+    Request, Session, list_all, list_first_steps, list_presets, list_scenarios, list_sweeps,
+};
 
 #[derive(Args)]
 pub(super) struct ListArguments {
-    /// A group, or a product such as kafka [default: everything, with only the names of systems]
+    /// A group, or a product such as kafka [default: the scenarios to begin with]
     #[arg(value_parser = groups_and_products())]
     what: Option<String>,
+    /// List everything that is built in
+    #[arg(long, conflicts_with = "what")]
+    all: bool,
     /// The output format
     #[arg(long, value_enum, default_value_t = OutputFormat::Table, requires = "what")]
     format: OutputFormat,
@@ -32,7 +37,8 @@ fn groups_and_products() -> PossibleValuesParser {
 
 pub(super) fn list(arguments: &ListArguments) -> Result<Status, Error> {
     let report = match arguments.what.as_deref() {
-        None => list_all()?,
+        None if arguments.all => list_all()?,
+        None => list_first_steps()?,
         Some("scenarios") => list_scenarios()?,
         Some("sweeps") => list_sweeps()?,
         Some("systems") => Session::new().answer(&Request::ListSystems)?,

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use clap::Args;
 use hbsim_base::error::Error;
-use hbsim_base::files::{check_own_name, file_error};
+use hbsim_base::files::{self, check_own_name, file_error};
 
-use super::experiment::ShownMetrics;
+use super::experiment::{ShownMetrics, note_written};
 use super::printing::{Output, Status};
 use super::report_file::{ChartChoice, REPORT_HELP, ReportFormat};
 use super::session::with_progress;
@@ -23,8 +23,8 @@ pub(super) struct ReportArguments {
     results: Vec<PathBuf>,
     /// The file to write, or - for standard output; a name that ends in .svg gets one chart;
     /// an earlier report is replaced
-    #[arg(long, short, value_name = "FILE", default_value = DEFAULT_FILE)]
-    out: PathBuf,
+    #[arg(long, value_name = "FILE", default_value = DEFAULT_FILE)]
+    report: PathBuf,
     #[command(flatten)]
     shown: ShownMetrics,
     #[command(flatten)]
@@ -35,19 +35,23 @@ pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<S
     let quiet = true;
     with_progress(session.clone(), quiet, |session, _| {
         let shown = arguments.shown.read()?;
-        let format = ReportFormat::of(&arguments.out)?;
-        arguments.chart.check_files(std::slice::from_ref(&arguments.out))?;
-        if arguments.out.as_os_str() == DEFAULT_FILE {
-            check_own_name(&arguments.out)
-                .map_err(|error| file_error("write", &arguments.out, &error))?;
+        let format = ReportFormat::of(&arguments.report)?;
+        arguments.chart.check_files(std::slice::from_ref(&arguments.report))?;
+        if arguments.report.as_os_str() == DEFAULT_FILE {
+            check_own_name(&arguments.report)
+                .map_err(|error| file_error("write", &arguments.report, &error))?;
         }
-        let output = Output::open(&arguments.out, format.signature(), REPORT_HELP)?;
+        let output = Output::open(&arguments.report, format.signature(), REPORT_HELP)?;
 
         let mut results = Vec::new();
         for folder in &arguments.results {
             results.push(StoredResults::open(folder, session)?);
         }
         let report = StoredResults::report_on(results, shown, session)?;
-        output.write(&arguments.chart.text_of(&report, format)?)
+        let status = output.write(&arguments.chart.text_of(&report, format)?)?;
+        if arguments.report.as_os_str() != "-" {
+            note_written(&[files::shown(&arguments.report)]);
+        }
+        Ok(status)
     })
 }

@@ -51,7 +51,7 @@ pub(super) type ReportFile = (OutputFile, ReportFormat);
 pub(super) fn create_report(path: &Path) -> Result<ReportFile, Error> {
     if path == Path::new("-") {
         return Err(Error::invalid("--report -: standard output already contains the result")
-            .with_help("name a file, or use hbsim report RESULTS -o -"));
+            .with_help("name a file, or use hbsim report RESULTS --report -"));
     }
     let format = ReportFormat::of(path)?;
     Ok((OutputFile::create(path, Replaces::Signed(format.signature()), REPORT_HELP)?, format))
@@ -77,7 +77,7 @@ impl ChartChoice {
             files.iter().any(|file| ReportFormat::of(file) != Ok(ReportFormat::Page));
         if !has_chart_file && (self.chart.is_some() || self.title.is_some()) {
             return Err(Error::invalid("--chart and --title need a file that ends in .svg")
-                .with_help("add --report chart.svg, or -o chart.svg for hbsim report"));
+                .with_help("add --report chart.svg"));
         }
         Ok(())
     }

@@ -46,6 +46,10 @@ pub(super) fn run(arguments: &RunArguments, session: &Session) -> Result<Status,
     if let Some(file) = &arguments.trace {
         return trace(file, scenario, &arguments.trace_options, &arguments.options, session);
     }
-    let job = Job::prepare(Request::Run { scenario, traffic: arguments.traffic }, session)?;
+    let job = if scenario.has_only_cases() && !arguments.traffic {
+        Job::run_of_cases(scenario, session)?
+    } else {
+        Job::prepare(Request::Run { scenario, traffic: arguments.traffic }, session)?
+    };
     arguments.options.execute(&job, session)
 }

@@ -28,6 +28,8 @@ struct Description<'a> {
     nodes: u32,
     /// The keys that are swept.
     swept: Vec<&'a str>,
+    /// The names of its cases, if nothing else is swept. A run and a replay then take the first.
+    cases: Vec<String>,
     /// The number of faults in the text, without those of the conditions.
     faults: usize,
     /// The messages of all runs.
@@ -48,7 +50,7 @@ pub(super) fn describe(
     axes: &[Assignment],
     session: &Session,
 ) -> Result<Report, Error> {
-    let mut document = input.document_before_kind_changes()?;
+    let mut document = input.document_for_sweep(axes)?;
     let fault_count = match document.at("faults").map(|faults| &faults.kind) {
         Some(ValueKind::List(faults)) => faults.len(),
         _ => 0,
@@ -63,6 +65,11 @@ pub(super) fn describe(
     let keeps_runs = true;
     session.admit(&plan, keeps_runs)?;
 
+    let mut cases = Vec::new();
+    if axes.is_empty() && input.has_only_cases() {
+        cases.extend(plan.rows().flat_map(|(labels, _)| labels));
+    }
+
     let scenario = &plan.scenario(0)?;
     let resolved = &scenario.to_resolved_toml()?;
     let description = Description {
@@ -73,6 +80,7 @@ pub(super) fn describe(
         evidence: &scenario.evidence,
         nodes: scenario.cluster().members,
         swept: plan.axes().iter().map(|axis| axis.path.as_str()).collect(),
+        cases,
         faults: fault_count,
         messages: (0..plan.groups()).map(|group| plan.messages(group)).sum(),
         first_cell_messages: plan.messages(0),

@@ -13,7 +13,8 @@ use super::ScenarioInput;
 use crate::answers::setup::list_text;
 use crate::built_in::{self, BuiltIn, SYSTEMS};
 
-/// Metrics and selectors are explained in the tables of these pages, and nowhere else.
+/// Terms, metrics and selectors are explained in the tables of these pages, and nowhere else.
+const TERMS_PAGE: &str = include_str!("../../docs/reference/terms.md");
 const METRICS_PAGE: &str = include_str!("../../docs/reference/metrics.md");
 const FAULTS_PAGE: &str = include_str!("../../docs/reference/scenario/faults.md");
 
@@ -21,8 +22,8 @@ const FAULTS_PAGE: &str = include_str!("../../docs/reference/scenario/faults.md"
 ///
 /// | step | finds | example |
 /// |---|---|---|
-/// | 1 | keys and kinds of this name | `successes`, `phi.threshold`, `pause` |
-/// | 2 | if nothing was found: keys with this word | `guard` for `verdict.local_pause_guard` |
+/// | 1 | terms, kinds and keys of this name | `successes`, `phi.threshold`, `pause` |
+/// | 2 | if nothing was found: keys with this word or value | `guard`, `udp` |
 /// | 3 | the metric of this name | `flaps` |
 /// | 4 | if nothing was found: metrics with these words | `downtime` for `false_downtime_s` |
 /// | 5 | selectors | `random` |
@@ -36,17 +37,25 @@ pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {
         format!(".{}", key.path()).ends_with(&format!(".{name}")) || of_kind.as_ref() == Some(name)
     };
 
-    let mut sections = key_sections(&nearest_keys(has_name));
+    let mut sections = Vec::from_iter(term_section(name));
     sections.extend(kind_section(name));
+    sections.extend(key_sections(&nearest_keys(has_name)));
     if sections.is_empty() {
-        let has_word = |key: &DeclaredKey| key.declaration.name.split('_').any(|word| word == name);
+        let has_word = |key: &DeclaredKey| {
+            key.declaration.name.split('_').any(|word| word == name)
+                || key
+                    .declaration
+                    .value_type
+                    .to_string()
+                    .contains(&format!("\"{}\"", name.to_lowercase()))
+        };
         sections = key_sections(&nearest_keys(has_word));
     }
 
     let metrics = match Metric::from_short_name(name) {
         Ok(metric) => vec![metric],
         Err(_) if name == "metrics" => Metric::ALL.to_vec(),
-        Err(_) if sections.is_empty() => metrics_with_words(name),
+        Err(_) if sections.is_empty() || term_section(name).is_some() => metrics_with_words(name),
         Err(_) => Vec::new(),
     };
     sections.extend(metrics_section(&metrics));
@@ -59,16 +68,27 @@ pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {
     Ok(Report { details: sections, ..Report::default() })
 }
 
+/// A word of the field, in the singular or the plural.
+fn term_section(name: &str) -> Option<Section> {
+    let words = name.replace(['.', '-'], " ").to_lowercase();
+    let is_meant = |term: &str| term.trim_end_matches('s') == words.trim_end_matches('s');
+    let mut rows = rows_below(TERMS_PAGE, "| term | meaning |").into_iter();
+    let (terms, meaning) = rows.find(|(terms, _)| terms.split(", ").any(is_meant))?;
+    Some(Section::new(terms, [Block::Paragraph(meaning)]))
+}
+
 fn metrics_with_words(words: &str) -> Vec<Metric> {
     // With an underscore at both ends, only whole words of a name match.
     let padded = |name: &str| format!("_{name}_");
-    let words = padded(&words.replace(['.', '-', ' '], "_"));
-    Metric::ALL.iter().copied().filter(|metric| padded(metric.name()).contains(&words)).collect()
+    let words = words.replace(['.', '-', ' '], "_");
+    let forms = [padded(&words), padded(&format!("{words}s"))];
+    let has_words = |metric: &Metric| forms.iter().any(|form| padded(metric.name()).contains(form));
+    Metric::ALL.iter().copied().filter(has_words).collect()
 }
 
 /// The rows of the reference that explain these metrics.
 fn metrics_section(metrics: &[Metric]) -> Option<Section> {
-    let mut rows = rows_below(METRICS_PAGE, "| column | meaning | interval |");
+    let mut rows = rows_below(METRICS_PAGE, "| column | meaning | confidence interval |");
     rows.retain(|(names, _)| metrics.iter().any(|metric| lists_metric(names, metric.name())));
     let usage = "--show NAME puts a metric into the table, and [[expect]] sets a goal for it.";
     (!rows.is_empty())
@@ -245,7 +265,7 @@ mod tests {
 
     #[test]
     fn each_metric_is_explained_in_the_reference() {
-        let rows = rows_below(METRICS_PAGE, "| column | meaning | interval |");
+        let rows = rows_below(METRICS_PAGE, "| column | meaning | confidence interval |");
         for metric in Metric::ALL {
             assert!(rows.iter().any(|(names, _)| lists_metric(names, metric.name())), "{metric:?}");
         }
@@ -261,6 +281,10 @@ mod tests {
             ("random:5", "random nodes"),
             ("selectors", "[cluster] has"),
             ("rolling", "rolling-restart"),
+            ("udp", "network.transport"),
+            ("cases", "[sweep.cases."),
+            ("false positive", "declares a live node dead"),
+            ("false.positives", "false_positives_per_node_day"),
         ] {
             let text = explain_name(name).expect("it is found").to_text(true);
             let text = Vec::from_iter(text.split_whitespace()).join(" ");

@@ -10,10 +10,11 @@ use hbsim_sim::scenario::{
     Conditions, NODES_KEY, Scenario, TriedKinds, change_kinds, full_path, remove_empty_tables,
     set_key, use_conditions_file,
 };
-use hbsim_sim::sweep::Sweep;
+use hbsim_sim::sweep::{Sweep, has_only_cases, replace_cases_that_set, take_first_case};
 use serde::{Deserialize, Serialize};
 
 use super::{ConditionsInput, Protocols, list_presets};
+use crate::answers::setup::AuthorNotes;
 use crate::built_in;
 
 /// The text of a scenario, and the changes to it. It is checked when a request is answered.
@@ -92,7 +93,8 @@ impl ScenarioInput {
     /// detector, the other keys are made to fit it: `--set topology=gossip` drops the file's
     /// `topology.monitors`, because gossip has no monitors.
     pub(super) fn document(&self) -> Result<Document, Error> {
-        let document = self.document_before_kind_changes()?;
+        let mut document = self.document_before_kind_changes()?;
+        take_first_case(&mut document)?;
         Ok(change_kinds(document, &self.input_files(), &TriedKinds::default())?.document)
     }
 
@@ -100,10 +102,21 @@ impl ScenarioInput {
     /// has the kind `gossip` and still `topology.monitors`. Use it where further values follow, as
     /// in a sweep, because only then is it known which kinds the keys must fit.
     pub(super) fn document_before_kind_changes(&self) -> Result<Document, Error> {
+        self.document_for_sweep(&[])
+    }
+
+    /// The same for a sweep along these axes, which can replace the cases of the file.
+    pub(super) fn document_for_sweep(&self, axes: &[Assignment]) -> Result<Document, Error> {
         let mut document = Document::parse(&self.name, &self.text)
             .map_err(|error| error_for_foreign_file(&self.name).unwrap_or(error))?;
         // The user's own protocols are further values for `topology.kind`.
         document.added_kinds.clone_from(&self.protocols.0);
+        let mut given = Vec::from_iter(self.set.iter().chain(axes).map(|one| one.key.as_str()));
+        given.extend(self.nodes.map(|_| NODES_KEY));
+        // `--sweep case=…` asks for the cases, and `--set sweep={}` for none of them.
+        if !given.contains(&"case") && !given.contains(&"sweep") {
+            replace_cases_that_set(&given, &mut document)?;
+        }
         if let Some(conditions) = &self.conditions {
             use_conditions_file(&mut document, conditions.name(), conditions.text()?, &self.set)?;
         }
@@ -167,6 +180,22 @@ impl ScenarioInput {
         let files = scenario.files;
         let protocols = self.protocols.clone();
         Ok(ScenarioInput { files, protocols, ..ScenarioInput::new(&self.name, &text) })
+    }
+
+    /// Whether it has named cases, and sweeps nothing else.
+    pub(crate) fn has_only_cases(&self) -> bool {
+        self.document_before_kind_changes().is_ok_and(|document| has_only_cases(&document))
+    }
+
+    /// Where an answer shows what the author has written about the scenario.
+    pub(super) fn author_notes(&self) -> AuthorNotes {
+        if self.is_changed() {
+            AuthorNotes::Outdated
+        } else if built_in::is_lesson(&self.text) {
+            AuthorNotes::Lesson
+        } else {
+            AuthorNotes::AmongDetails
+        }
     }
 
     /// Whether more than the name, the seed and the number of runs differs from the text.

@@ -18,7 +18,7 @@ use super::sweep::SweepCommand;
 use super::topologies::TopologiesCommand;
 use super::tune::{Goals, TuneCommand};
 use super::why::hint_to_failure;
-use super::{Experiment, Request, Session, Workspace};
+use super::{Experiment, Request, ScenarioInput, Session, Workspace};
 use crate::answers::can_have_heat_map;
 use crate::answers::charts::{CHARTS_OF_RUN, CHARTS_OF_SETTINGS, CHARTS_OF_TUNE};
 
@@ -67,6 +67,18 @@ impl Job {
             }
         };
         Ok(Job { experiment: Experiment::new(request), command })
+    }
+
+    /// All cases of a file side by side. Unlike in a sweep, each must meet the goals.
+    pub(crate) fn run_of_cases(scenario: ScenarioInput, session: &Session) -> Result<Job, Error> {
+        let mut job = Job::prepare(
+            Request::Sweep { scenario, axes: Vec::new(), filters: Vec::new() },
+            session,
+        )?;
+        if let Command::Sweep(sweep) = &mut job.command {
+            sweep.requires_goals = true;
+        }
+        Ok(job)
     }
 
     /// What is doubtful about the scenarios.

@@ -6,17 +6,40 @@ use hbsim_sim::scenario::{Conditions, Scenario};
 
 use super::ScenarioInput;
 use crate::answers::predictions_report;
-use crate::built_in::{BuiltIn, OUTAGES, SWEEPS, SYSTEMS, examples_by_heading, presets_of};
+use crate::built_in::{BuiltIn, OUTAGES, SWEEPS, SYSTEMS, examples_by_heading, find, presets_of};
 
 /// Sets the names apart from their headings.
 const INDENT: &str = "  ";
 
+/// The first two groups are for newcomers: where to start, and the exercises.
+const FIRST_GROUPS: usize = 2;
+/// Lessons that each show a design with and without one mechanism.
+const CONTRASTS: [&str; 7] =
+    ["tcp", "three-channels", "adaptive", "memcache-pool", "peers", "fencing", "github-2018"];
+const HOW_TO_BEGIN: &str = "
+hbsim run NAME simulates a scenario, and hbsim show NAME prints it.
+If you are new here, begin with: hbsim run first
+";
+
+/// About twenty scenarios, and the names of the other groups.
+pub(crate) fn list_first_steps() -> Result<Report, Error> {
+    let mut groups = examples_by_heading();
+    let mut others = Vec::from_iter(groups.drain(FIRST_GROUPS..).map(|(heading, _)| heading));
+    others.extend(["Sweeps", "Real outages", "Real systems, such as Kubernetes and Kafka"]);
+    groups
+        .insert(1, ("Two designs side by side", CONTRASTS.into_iter().filter_map(find).collect()));
+
+    let mut page = with_headings(groups)? + "\nhbsim list --all also has these groups:\n";
+    push_wrapped(&mut page, INDENT, &others.join("; "));
+    Ok(Report::of_blocks(vec![Block::Lines(page + HOW_TO_BEGIN)]))
+}
+
 /// The list of everything that is built in.
 pub(crate) fn list_all() -> Result<Report, Error> {
-    let mut page = examples_with_headings()?;
+    let mut page = with_headings(examples_by_heading())?;
     page += "\nSweeps over many settings (hbsim sweep NAME):\n";
     page += &two_columns(&names_with_descriptions(SWEEPS)?, INDENT);
-    page += "\nReal outages, each with a cure (hbsim sweep NAME):\n";
+    page += "\nReal outages, each with a cure:\n";
     page += &two_columns(&names_with_descriptions(OUTAGES)?, INDENT);
 
     page += "\nReal systems with their default settings (hbsim list systems shows predictions):\n";
@@ -25,15 +48,17 @@ pub(crate) fn list_all() -> Result<Report, Error> {
 
     let conditions = Conditions::built_in_names().join(" ");
     page += &format!("\nConditions (--in NAME):\n{INDENT}{conditions}\n");
-    page += "\nhbsim run NAME simulates a scenario, and hbsim show NAME prints it.\n";
-    page += "If you are new here, begin with: hbsim run first\n";
+    page += HOW_TO_BEGIN;
     Ok(Report::of_blocks(vec![Block::Lines(page)]))
 }
 
 pub(crate) fn list_scenarios() -> Result<Report, Error> {
     let examples = examples_by_heading().into_iter().flat_map(|(_, examples)| examples);
     let data = names_table(&names_with_descriptions(examples)?);
-    Ok(Report { data, ..Report::of_blocks(vec![Block::Lines(examples_with_headings()?)]) })
+    Ok(Report {
+        data,
+        ..Report::of_blocks(vec![Block::Lines(with_headings(examples_by_heading())?)])
+    })
 }
 
 pub(crate) fn list_sweeps() -> Result<Report, Error> {
@@ -51,7 +76,7 @@ pub(super) fn list_built_in() -> Result<Report, Error> {
         examples_by_heading().into_iter().map(|(heading, list)| ("scenario", heading, list));
     let others = [
         ("sweep", "Sweeps", SWEEPS.iter().collect()),
-        ("sweep", "Real outages", OUTAGES.iter().collect()),
+        ("scenario", "Real outages", OUTAGES.iter().collect()),
         ("system", "Real systems", SYSTEMS.iter().collect()),
     ];
     let mut rows = Vec::new();
@@ -75,9 +100,9 @@ fn read(built_in: &BuiltIn) -> Result<Scenario, Error> {
     ScenarioInput::built_in(built_in.name())?.read_first_cell()
 }
 
-fn examples_with_headings() -> Result<String, Error> {
+fn with_headings(groups: Vec<(&str, Vec<&'static BuiltIn>)>) -> Result<String, Error> {
     let mut sections = Vec::new();
-    for (heading, examples) in examples_by_heading() {
+    for (heading, examples) in groups {
         // Names such as `same-heartbeats/chen` belong to a group that can be compared as a whole.
         let group = examples[0].name().split_once('/');
         let command = group.map_or(String::new(), |(group, _)| format!(" (hbsim compare {group})"));

@@ -166,7 +166,9 @@ pub(super) struct OwnSetting {
 
 impl OwnSetting {
     pub(super) fn of(input: &ScenarioInput) -> OwnSetting {
-        let Ok(scenario) = input.read() else { return OwnSetting { spellings: Vec::new() } };
+        let Some(scenario) = input.read().ok().filter(|_| !input.has_only_cases()) else {
+            return OwnSetting { spellings: Vec::new() };
+        };
         let mut spellings = Vec::from_iter(scenario.to_resolved_toml());
         if let Some(timeout) = misses_as_timeout(&scenario)
             && let Ok(same) = input.clone().set(TIMEOUT, timeout).resolved()

@@ -15,6 +15,7 @@ use hbsim_sim::scenario::{NODES_KEY, Scenario};
 use hbsim_sim::single_run::run_in_detail;
 
 use super::command_line::command_about;
+use super::exercise::forbidden_changes;
 use super::{Detail, ScenarioInput, Workspace};
 use crate::answers::{ChartData, RunReport, Summary, Timeline, add_goals, write_scenario};
 
@@ -52,7 +53,7 @@ impl RunCommand {
         assignments.extend(self.input.nodes.map(|nodes| Assignment::new(NODES_KEY, nodes)));
         let run_report = RunReport {
             assignments: &assignments,
-            is_changed: self.input.is_changed(),
+            author_notes: self.input.author_notes(),
             scenario,
             summary,
             records,
@@ -63,7 +64,8 @@ impl RunCommand {
         report.data = summary.table(&workspace.shown_metrics);
         remarks.extend(summary.remarks());
         report.remarks = remarks;
-        add_goals(&mut report, scenario, summary, records, &command_about("why", &self.input));
+        let forbidden = forbidden_changes(&self.input, scenario)?;
+        add_goals(&mut report, &result, summary, &forbidden, &command_about("why", &self.input));
         Ok(report)
     }
 

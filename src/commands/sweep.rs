@@ -34,6 +34,8 @@ pub(crate) struct SweepCommand {
     /// Whether the request changes what the file says.
     is_changed: bool,
     own_setting: OwnSetting,
+    /// Whether a row that misses a goal makes the command fail.
+    pub(super) requires_goals: bool,
     /// If hbsim has chosen the values, the command that names them.
     command_with_chosen_values: Option<String>,
 }
@@ -53,7 +55,7 @@ impl SweepCommand {
         let mut base = requested.clone();
         let axes = if chooses_values { nearby_settings(&mut base)? } else { axes.to_vec() };
 
-        let mut document = base.document_before_kind_changes()?;
+        let mut document = base.document_for_sweep(&axes)?;
         let sweep = Sweep::extract(&mut document, &axes, filters)?;
         let mut plan = Plan::of_sweep(document, base.input_files(), sweep)?;
         let is_changed = requested.is_changed() || !axes.is_empty() || !filters.is_empty();
@@ -69,13 +71,22 @@ impl SweepCommand {
 
         requested.files = plan.files().to_vec();
         let own_setting = OwnSetting::of(requested);
-        Ok(SweepCommand { plan, base, is_changed, own_setting, command_with_chosen_values })
+        Ok(SweepCommand {
+            plan,
+            base,
+            is_changed,
+            own_setting,
+            requires_goals: false,
+            command_with_chosen_values,
+        })
     }
 
     /// One cell as a scenario of its own.
     pub(super) fn input_of(&self, cell: u32) -> ScenarioInput {
         let mut input = self.base.clone();
-        if has_sweep_table(&input).unwrap_or(false) {
+        let are_cases_replaced =
+            input.has_only_cases() && self.plan.axes().iter().all(|axis| axis.path != "case");
+        if has_sweep_table(&input).unwrap_or(false) && !are_cases_replaced {
             // Empty the file's table `[sweep]`, so that it describes a single scenario.
             input.set.push(Assignment::new("sweep", "{}"));
         }
@@ -211,22 +222,22 @@ impl SweepCommand {
         workspace.add_to_manifest("digest", digest.to_string());
 
         let first = &plan.scenario(0)?;
-        let mut report = sweep_report(
-            alternatives,
-            &workspace.shown_metrics,
-            plan.axes(),
-            first,
-            self.is_changed,
-        );
+        let missed_goal = self.requires_goals && alternatives.iter().any(Alternative::misses_goal);
+        let mut report =
+            sweep_report(alternatives, &workspace.shown_metrics, plan.axes(), first, data);
+        report.missed_goal = missed_goal;
+        if !self.is_changed {
+            self.base.author_notes().add_to(&mut report, first);
+        }
         if row_count > MAX_SHOWN_CELLS {
             report.setup += &format!(" This only describes the first {MAX_SHOWN_CELLS} settings.");
         }
         if let Some(command) = &self.command_with_chosen_values {
-            report.overview.push(Block::Note("To try other values, change this command:".into()));
-            report.overview.push(Block::Lines(command.clone()));
+            report
+                .overview
+                .push(Block::next_command("To try other values, change this command:", command));
         }
         report.footer = vec![format!("digest {digest}")];
-        report.data = data;
         report.remarks.extend(report.footer.iter().map(Remark::for_data));
         Ok(report)
     }

@@ -7,6 +7,7 @@ mod csv_columns;
 mod exit_codes;
 mod explain;
 mod kinds;
+mod lessons;
 mod other_commands;
 mod output_folder;
 mod plain_text;

@@ -144,11 +144,11 @@ fn a_counter_that_grows_with_each_message_is_higher_after_a_restart() {
 #[test]
 fn the_answer_says_how_many_large_messages_are_lost() {
     for (options, expected) in [
-        ("entry_bytes=100", Some("7.1 KB, in 5 packets")),
-        ("entry_bytes=100 --set loss=0.01 --set transport=tcp", Some("7.1 KB, in 5 packets")),
+        ("entry_bytes=100", Some("7.1 kB, in 5 packets")),
+        ("entry_bytes=100 --set loss=0.01 --set transport=tcp", Some("7.1 kB, in 5 packets")),
         (
             "entry_bytes=100 --set loss=0.01",
-            Some("7.1 KB, in 5 packets, so UDP loses 4.9 % of these messages on an ordinary link"),
+            Some("7.1 kB, in 5 packets, so UDP loses 4.9 % of these messages on an ordinary link"),
         ),
         ("entry_bytes=8 --set loss=0.01", None),
     ] {

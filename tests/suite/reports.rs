@@ -32,13 +32,13 @@ fn report_of(folder: &Path, arguments: &[&str]) -> String {
     let files = ["--quiet", "--replace", "--out", utf8(&out), "--report", utf8(&report)];
     hbsim_ok(&[arguments, &files].concat());
     let page = fs::read_to_string(&report).expect("the report");
-    hbsim_ok(&["report", utf8(&out), "-o", utf8(&again)]);
+    hbsim_ok(&["report", utf8(&out), "--report", utf8(&again)]);
     assert!(
         page == fs::read_to_string(&again).expect("the report"),
         "{arguments:?}: `hbsim report` differs"
     );
     assert!(
-        page == hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout,
+        page == hbsim_ok(&["report", utf8(&out), "--report", "-"]).stdout,
         "{arguments:?}: `-o -` differs"
     );
     assert!(page.starts_with("<!doctype html>") && page.len() < 1_500_000, "{} bytes", page.len());
@@ -160,7 +160,8 @@ fn report_of_a_comparison_or_of_several_results_folders() {
         hbsim_ok(&["run", utf8(file), "--quiet", "--out", utf8(&out)]);
         out
     });
-    let of_folders = hbsim_ok(&["report", utf8(&folders[0]), utf8(&folders[1]), "-o", "-"]).stdout;
+    let of_folders =
+        hbsim_ok(&["report", utf8(&folders[0]), utf8(&folders[1]), "--report", "-"]).stdout;
     let without_commands = |page: &str| {
         page.lines().filter(|line| !line.contains("hbsim ")).collect::<Vec<_>>().join("\n")
     };
@@ -205,7 +206,7 @@ fn report_of_a_search() {
     assert_eq!(hbsim(&[&search[..], &impossible].concat()).code, Some(1));
     let page = fs::read_to_string(&report).expect("the report");
     assert_in_order(&page, &["hbsim has found no setting to detect a failure"]);
-    assert!(hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout == page);
+    assert!(hbsim_ok(&["report", utf8(&out), "--report", "-"]).stdout == page);
 }
 
 #[test]
@@ -257,20 +258,20 @@ fn no_report_is_made_from_damaged_records_or_those_of_another_engine_revision() 
     let version = env!("CARGO_PKG_VERSION").as_bytes();
     let version_start =
         records.windows(version.len()).position(|bytes| bytes == version).expect("the version");
-    hbsim_ok(&["report", utf8(&out), "-o", utf8(&report)]);
+    hbsim_ok(&["report", utf8(&out), "--report", utf8(&report)]);
     let earlier = fs::read_to_string(&report).expect("the report");
     let make_report = |changed_byte: usize| {
         let mut records = records.clone();
         records[changed_byte] ^= 1;
         fs::write(out.join("records.bin"), records).expect("the records can be written");
-        hbsim(&["report", utf8(&out), "-o", utf8(&report)]).code
+        hbsim(&["report", utf8(&out), "--report", utf8(&report)]).code
     };
     for byte in [records.len() - 40, version_start + version.len()] {
         assert!(matches!(make_report(byte), Some(2 | 3)), "byte {byte}");
         assert_eq!(fs::read_to_string(&report).expect("the report"), earlier, "it is not replaced");
     }
     fs::write(out.join("records.bin"), records).expect("the records can be written");
-    hbsim_ok(&["report", utf8(&out), "-o", utf8(&report)]);
+    hbsim_ok(&["report", utf8(&out), "--report", utf8(&report)]);
     assert!(fs::read_to_string(&report).expect("the report").starts_with("<!doctype html>"));
 }
 
@@ -353,7 +354,7 @@ fn a_report_that_ends_in_svg_is_the_main_chart_alone() {
         let drawn = Vec::from_iter(lines.filter_map(|line| line.split('<').next()));
         assert_in_order(&drawn.join("\n"), titles);
         if !command.contains("--show") {
-            hbsim_ok(&["report", utf8(&out), "-o", utf8(&again)]);
+            hbsim_ok(&["report", utf8(&out), "--report", utf8(&again)]);
             assert!(svg == fs::read_to_string(&again).expect("the chart"), "{command}");
         }
     }
@@ -407,7 +408,7 @@ fn each_chart_of_a_page_can_be_written_by_its_name_with_a_title_and_a_subtitle()
             hbsim_ok(&[
                 "report",
                 utf8(&out),
-                "-o",
+                "--report",
                 utf8(&chart),
                 "--chart",
                 name,

@@ -202,6 +202,10 @@ impl Process {
     /// Ends the process, and adds the last lines that it has printed to the reason.
     fn give_up(&mut self, mut reason: String) -> String {
         self.end();
+        // Without a trace, all lines have already been copied to the standard error.
+        if self.for_trace.is_none() {
+            self.stderr_tail = VecDeque::from_iter(self.stderr_tail.pop_back());
+        }
         if !self.stderr_tail.is_empty() {
             reason += "; its last words were:";
             reason.extend(self.stderr_tail.iter().map(|line| format!("\n    {line}")));

@@ -117,6 +117,14 @@ fn write_block(out: &mut String, block: &Block, number: usize) {
         Block::Paragraph(text) => write_paragraph(out, NO_CLASS, text),
         Block::Note(text) => write_paragraph(out, "note", text),
         Block::Code(code) | Block::Lines(code) => write_element(out, "pre", NO_CLASS, code),
+        Block::NextStep(step) => {
+            out.push_str("<aside>\n");
+            write_paragraph(out, NO_CLASS, &step.text);
+            if !step.command.is_empty() {
+                write_element(out, "pre", NO_CLASS, &step.command);
+            }
+            out.push_str("</aside>\n");
+        }
         Block::Facts(facts) => {
             out.push_str("<dl class=\"facts\">\n");
             for (name, value) in facts {

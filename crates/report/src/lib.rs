@@ -19,7 +19,7 @@ pub use csv_and_json::{
     DataColumn, DataFormat, DataTable, DataWriter, Presence, column_name, serialize_precisely,
 };
 pub use screen::{Screen, WIDTH};
-pub use table::{ReportTable, TableColumn};
+pub use table::{Importance, ReportTable, TableColumn};
 pub use text::{push_wrapped, wrap_text};
 
 use std::{fmt, io};
@@ -69,6 +69,14 @@ pub struct Report {
     #[doc(hidden)]
     #[serde(skip)]
     pub chosen_charts: usize,
+    /// Charts that would say little, and so are only drawn if they are asked for by name.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub spare_charts: Vec<Chart>,
+    /// Whether its charts were written to a file, so that the text need not suggest that.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub has_file: bool,
     /// Everything else. Text shows it only on request.
     #[doc(hidden)]
     pub details: Vec<Section>,
@@ -103,7 +111,8 @@ impl Report {
         if with_details || self.command.is_empty() {
             return text;
         }
-        text + &screen.paint(screen::FAINT, "More with --all, charts with --report FILE.html.\n")
+        let charts = if self.has_file { "" } else { ", charts with --report FILE.html" };
+        text + &screen.paint(screen::FAINT, &format!("More with --all{charts}.\n"))
     }
 
     /// The answer and the main tables for a pull request or a wiki, and optionally the details.
@@ -152,10 +161,11 @@ impl Report {
     #[doc(hidden)]
     pub fn with_subtitle(mut self, subtitle: &str) -> Report {
         let details = self.details.iter_mut().flat_map(|section| &mut section.blocks);
-        for block in self.overview.iter_mut().chain(details) {
-            if let Block::Chart(chart) = block {
-                chart.subtitle = format!("{subtitle} {}", chart.subtitle).trim_end().to_owned();
-            }
+        let blocks = self.overview.iter_mut().chain(details);
+        let charts = blocks
+            .filter_map(|block| if let Block::Chart(chart) = block { Some(chart) } else { None });
+        for chart in charts.chain(&mut self.spare_charts) {
+            chart.subtitle = format!("{subtitle} {}", chart.subtitle).trim_end().to_owned();
         }
         self
     }
@@ -163,7 +173,7 @@ impl Report {
     /// All of its charts, in their order.
     pub fn charts(&self) -> impl Iterator<Item = &Chart> {
         let details = self.details.iter().flat_map(|section| &section.blocks);
-        self.overview.iter().chain(details).filter_map(Block::as_chart)
+        self.overview.iter().chain(details).filter_map(Block::as_chart).chain(&self.spare_charts)
     }
 
     /// The main columns of its table, or all that have a value. It is empty for explanations, which
@@ -267,9 +277,27 @@ pub enum Block {
     Table(ReportTable),
     /// A chart.
     Chart(Chart),
+    /// What the reader could do next.
+    NextStep(NextStep),
+}
+
+/// A terminal shows its command, the playground a link if it has a scenario, and a notebook nothing.
+#[derive(Clone, Debug, Serialize)]
+pub struct NextStep {
+    /// What it is good for.
+    pub text: String,
+    /// Empty if the text says what to type.
+    pub command: String,
+    /// The built-in scenario, if the command only runs that.
+    pub scenario: Option<String>,
 }
 
 impl Block {
+    /// A next step that needs a terminal.
+    pub fn next_command(text: impl Into<String>, command: impl Into<String>) -> Block {
+        Block::NextStep(NextStep { text: text.into(), command: command.into(), scenario: None })
+    }
+
     fn as_chart(&self) -> Option<&Chart> {
         if let Block::Chart(chart) = self { Some(chart) } else { None }
     }

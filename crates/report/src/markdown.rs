@@ -35,6 +35,8 @@ fn block_text(block: &Block) -> Option<String> {
             table_text(&ReportTable::new(&blank_headings, rows.collect()))
         }
         Block::Table(table) => table_text(table),
+        Block::NextStep(step) if step.command.is_empty() => escaped(&step.text),
+        Block::NextStep(step) => format!("{}\n\n{}", escaped(&step.text), fenced(&step.command)),
         Block::Chart(_) => return None,
     })
 }

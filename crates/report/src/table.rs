@@ -1,21 +1,18 @@
 //! Tables for people, and their layout as text.
 //!
-//! No column is ever left out: a table that is too wide for the screen continues below, with its
-//! key columns repeated.
-//!
 //! ```text
 //! topology  timeout  detection time
 //! gossip    5s        6.25 s (6.1–6.4)
 //!           10s      11.3 s  (11–11.6)  overload
-//!
-//! topology  traffic
-//! gossip    13 kB/s
 //! ```
 //!
 //! The *key columns*, here `topology` and `timeout`, tell the rows apart. A cell has a *value*, and
-//! can have an *interval* in parentheses. The *fraction* of a value is all from its decimal point
-//! on. `overload` is a *note*. This table has two *parts*, and the second needs only the first key,
-//! because its values do not depend on the other.
+//! can have a confidence *interval* in parentheses. The *fraction* of a value is all from its
+//! decimal point on. `overload` is a *note*.
+//!
+//! A table has no line breaks of its own. [`fitting`] adapts it to the width of a screen.
+
+mod fitting;
 
 use anstyle::Style;
 use serde::Serialize;
@@ -26,9 +23,10 @@ use super::{MET, MISSED, NOT_SHOWN};
 
 /// Between two columns.
 const GAP: &str = "  ";
-/// The name of a metric or a key is broken into lines of about this length, unless its cells are
-/// wider.
-const HEADING_WIDTH: usize = 14;
+/// A heading is broken into lines of about this length, unless its cells are wider.
+const HEADING_WIDTH: usize = 9;
+/// A longer heading widens its column instead.
+const MAX_HEADING_LINES: usize = 4;
 /// A sentence in a table has at least this much room, even if its line gets too long.
 const MIN_SENTENCE_WIDTH: usize = 30;
 
@@ -45,21 +43,39 @@ pub struct ReportTable {
     pub collapsed: bool,
     /// Whether the last column has sentences, which are wrapped.
     pub ends_in_sentences: bool,
+    /// Whether its first column has the names of metrics, as after [`Self::transposed`].
+    #[serde(skip)]
+    pub is_on_side: bool,
 }
 
 /// A column of a table.
 #[derive(Clone, Debug, Serialize, Default)]
 pub struct TableColumn {
-    /// The heading. It can have several lines.
+    /// The heading.
     pub name: String,
     /// Whether it contains numbers, which are aligned to the right.
     pub(crate) is_numeric: bool,
-    /// Whether a table that is too wide for a terminal had best be divided before this column.
-    pub starts_part: bool,
+    /// How readily text leaves it out if the table is too wide.
+    #[serde(skip)]
+    pub importance: Importance,
     /// Whether text shows a value only once if all rows with the same first key have it.
     pub omits_repeats: bool,
     /// Whether it has notes on some rows. In text, they stand at the end of their rows.
     pub(crate) has_notes: bool,
+}
+
+/// A narrow screen loses the least important columns first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Importance {
+    /// A detail.
+    Low,
+    /// It explains another column.
+    Medium,
+    /// It can change the conclusion.
+    High,
+    /// It is never left out.
+    #[default]
+    Essential,
 }
 
 impl TableColumn {
@@ -80,22 +96,25 @@ impl ReportTable {
     }
 
     /// Adds a column with a cell for each row, unless all are empty.
-    pub fn add_column(&mut self, name: &str, cells: impl Iterator<Item = String>) {
+    pub fn add_column(
+        &mut self,
+        name: &str,
+        cells: impl Iterator<Item = String>,
+    ) -> Option<&mut TableColumn> {
         let cells = Vec::from_iter(cells.take(self.rows.len()));
         if cells.iter().all(String::is_empty) {
-            return;
+            return None;
         }
         self.columns.push(TableColumn::new(name));
         for (row, cell) in self.rows.iter_mut().zip(cells) {
             row.push(cell);
         }
+        self.columns.last_mut()
     }
 
     /// Adds a column with a note for each row, unless all are empty.
     pub fn add_notes(&mut self, notes: impl Iterator<Item = String>) {
-        let position = self.columns.len();
-        self.add_column("note", notes);
-        if let Some(column) = self.columns.get_mut(position) {
+        if let Some(column) = self.add_column("note", notes) {
             column.has_notes = true;
         }
     }
@@ -109,36 +128,25 @@ impl ReportTable {
         ReportTable { collapsed: true, ..self }
     }
 
-    /// Swaps rows and columns. The first cell of each row becomes a heading. Intervals and the ends
-    /// of long headings get a second row, so that the columns stay narrow.
-    ///
-    /// ```text
-    /// topology  detection                           gossip
-    /// gossip    6.2 s (6.1–6.4)    →    detection    6.2 s
-    ///                                            (6.1–6.4)
-    /// ```
+    /// Swaps rows and columns. The values of the first key become the headings. Notes are lost.
     pub fn transposed(&self) -> ReportTable {
-        let mut names = vec![String::new()];
-        names.extend(self.rows.iter().map(|row| format!("#{}", row[0].trim())));
-
         let mut rows = Vec::new();
-        for (position, column) in self.columns.iter().enumerate().skip(1) {
-            let (start, end) = match column.name.rsplit_once('\n') {
-                Some((start, end)) if length(&column.name) > HEADING_WIDTH => {
-                    (start, format!("  {end}"))
-                }
-                _ => (column.name.as_str(), String::new()),
-            };
-            let mut values = vec![start.replace('\n', " ")];
-            let mut intervals = vec![end];
-            for (value, interval) in self.rows.iter().map(|row| split_interval(&row[position])) {
-                values.push(value.to_owned());
-                intervals.push(interval.trim().to_owned());
-            }
-            rows.extend([values, intervals]);
+        for (position, column) in self.columns.iter().enumerate().filter(|(_, one)| !one.has_notes)
+        {
+            let mut row = vec![column.name.clone()];
+            row.extend(self.rows.iter().map(|old| old[position].trim().to_owned()));
+            rows.push(row);
         }
-        rows.retain(|row| row.iter().any(|cell| !cell.is_empty()));
-        ReportTable { key_columns: 1, ..ReportTable::new(&names, rows) }
+
+        let mut names = if self.key_columns > 0 {
+            rows.remove(0)
+        } else {
+            vec![String::new(); 1 + self.rows.len()]
+        };
+        for name in &mut names[1..] {
+            name.insert(0, '#');
+        }
+        ReportTable { key_columns: 1, is_on_side: true, ..ReportTable::new(&names, rows) }
     }
 
     /// Whether the decimal points of a column are aligned. That needs results in a single unit,
@@ -148,99 +156,50 @@ impl ReportTable {
         let mut units = Vec::from_iter(values.filter_map(unit_of));
         units.dedup();
 
-        let is_result = self.key_columns > 0 && position >= self.key_columns;
+        let is_result = !self.is_on_side && self.key_columns > 0 && position >= self.key_columns;
         is_result && self.columns[position].is_numeric && units.len() == 1
     }
 
-    /// The table with aligned columns, in as many parts as the screen needs.
-    pub(crate) fn to_text(&self, screen: Screen) -> String {
-        let mut columns = Vec::new();
-        for (position, column) in self.columns.iter().enumerate() {
-            if !column.has_notes {
-                columns.push(TextColumn::new(self, position));
-            }
-        }
-        let (keys, mut rest) = columns.split_at(self.key_columns);
-        let room = screen.width.saturating_sub(width_of(keys));
-
-        let mut parts = Vec::new();
-        loop {
-            let (part, later) = rest.split_at(self.columns_in_next_part(rest, room));
-            let is_first_part = parts.is_empty();
-            parts.push(self.part_text(keys, part, is_first_part, screen));
-            if later.is_empty() {
-                return parts.join("\n");
-            }
-            rest = later;
-        }
+    fn text_columns(&self) -> Vec<TextColumn> {
+        let positions =
+            (0..self.columns.len()).filter(|position| !self.columns[*position].has_notes);
+        positions.map(|position| TextColumn::new(self, position)).collect()
     }
 
-    /// How many of these columns go into a part that has `room` beside its keys.
-    fn columns_in_next_part(&self, columns: &[TextColumn], room: usize) -> usize {
-        let fits = |count: &usize| width_of(&columns[..*count]).saturating_sub(GAP.len()) <= room;
-        // Without keys, the rows of a second part could not be told apart.
-        let can_continue = self.key_columns > 0 || self.rows.len() == 1;
-        let all_columns = columns.len();
-        if fits(&all_columns) || all_columns == 1 || !can_continue {
-            return all_columns;
-        }
-
-        // Take as many columns as fit, but at least one. Then go back to the last column before
-        // which the table prefers to be divided, if there is one.
-        let most = (1..all_columns).rfind(fits).unwrap_or(1);
-        (1..=most).rfind(|count| self.columns[columns[*count].position].starts_part).unwrap_or(most)
+    /// The length of its lines, without notes.
+    fn width(&self) -> usize {
+        let with_gaps: usize =
+            self.text_columns().iter().map(|column| column.width + GAP.len()).sum();
+        with_gaps.saturating_sub(GAP.len())
     }
 
-    /// The heading and the rows of one part: the `keys`, and the columns of `part` beside them.
-    fn part_text(
-        &self,
-        mut keys: &[TextColumn],
-        part: &[TextColumn],
-        is_first_part: bool,
-        screen: Screen,
-    ) -> String {
-        // Later parts leave out the rows whose values are all in other parts. A row without any
-        // value stays, because it continues a long name in a transposed table.
-        let mut rows = Vec::from_iter(&self.rows);
-        if !is_first_part {
-            rows.retain(|row| {
-                let has_value_here = part.iter().any(|column| !row[column.position].is_empty());
-                has_value_here || row[self.key_columns..].iter().all(String::is_empty)
-            });
-        }
-
+    /// The table with aligned columns, however wide that is.
+    fn lines(&self, screen: Screen) -> String {
         // With several keys, some columns are only written when the first key changes.
         let mut written_once = Vec::new();
-        if keys.len() > 1 {
-            for &TextColumn { position, .. } in part {
-                if self.columns[position].omits_repeats
-                    && depends_only_on_first_key(&rows, position)
-                {
+        if self.key_columns > 1 {
+            for (position, column) in self.columns.iter().enumerate() {
+                if column.omits_repeats && depends_only_on_first_key(&self.rows, position) {
                     written_once.push(position);
                 }
             }
-            if !is_first_part && written_once.len() == part.len() {
-                // The other keys make no difference here, as for `traffic` at the top of this file.
-                keys = &keys[..1];
-                rows.dedup_by_key(|row| &row[0]);
-            } else if rows.iter().all(|row| !row[0].is_empty()) {
-                // The first key is not repeated either, unless an empty one would look the same.
-                written_once.push(keys[0].position);
+            // The first key is not repeated either, unless an empty one would look the same.
+            if self.rows.iter().all(|row| !row[0].is_empty()) {
+                written_once.push(0);
             }
         }
 
-        let columns = Vec::from_iter(keys.iter().chain(part));
+        let columns = self.text_columns();
         let mut text = screen.paint(STRONG, &heading_text(&columns));
-        for (number, row) in rows.iter().enumerate() {
-            let mut cells = row.to_vec();
-            let repeats_first_key = number > 0 && rows[number - 1][0] == row[0];
+        for (number, row) in self.rows.iter().enumerate() {
+            let mut cells = row.clone();
+            let repeats_first_key = number > 0 && self.rows[number - 1][0] == row[0];
             if repeats_first_key {
                 for &position in &written_once {
                     cells[position].clear();
                 }
             }
-            let note = if is_first_part { self.note_of(row) } else { "" };
-            text += &self.row_text(&cells, &columns, note, screen);
+            text += &self.row_text(&cells, &columns, self.note_of(row), screen);
         }
         text
     }
@@ -248,7 +207,7 @@ impl ReportTable {
     fn row_text(
         &self,
         row: &[String],
-        columns: &[&TextColumn],
+        columns: &[TextColumn],
         note: &str,
         screen: Screen,
     ) -> String {
@@ -274,6 +233,7 @@ impl ReportTable {
         if !note.is_empty() && !has_room {
             indent = columns[..self.key_columns].iter().map(|key| key.width + GAP.len()).sum();
             text = format!("{}\n{:indent$}", text.trim_end(), "");
+            return text + &hanging_text(&format!("↑ {note}"), BAD, indent, screen) + "\n";
         }
         text += &hanging_text(note, BAD, indent, screen);
         format!("{}\n", text.trim_end())
@@ -354,7 +314,7 @@ impl TextColumn {
 }
 
 /// Whether neighbouring rows with the same first key always agree in this column.
-fn depends_only_on_first_key(rows: &[&Vec<String>], position: usize) -> bool {
+fn depends_only_on_first_key(rows: &[Vec<String>], position: usize) -> bool {
     let mut neighbours = rows.iter().zip(rows.iter().skip(1));
     neighbours.all(|(row, next)| row[0] != next[0] || row[position] == next[position])
 }
@@ -367,7 +327,7 @@ fn hanging_text(sentence: &str, style: Style, indent: usize, screen: Screen) -> 
 }
 
 /// The headings of all columns. Those with fewer lines than others begin further down.
-fn heading_text(columns: &[&TextColumn]) -> String {
+fn heading_text(columns: &[TextColumn]) -> String {
     let height = columns.iter().map(|column| column.heading.len()).max().unwrap_or(0);
     let mut text = String::new();
     for from_below in (0..height).rev() {
@@ -388,25 +348,34 @@ fn heading_text(columns: &[&TextColumn]) -> String {
     text
 }
 
-/// The lines of a heading. A name such as `busiest_node_bytes_per_s` is broken between its words.
+/// The lines of a heading. Names such as `probe_timeout` and `periodSeconds` have words, too.
 fn heading_lines(heading: &str, width: usize) -> Vec<String> {
-    let mut lines = Vec::new();
-    for written in heading.lines() {
-        let mut line = String::new();
-        for word in written.split_inclusive(['_', '.']) {
-            if !line.is_empty() && length(&line) + length(word) > width {
-                lines.push(std::mem::take(&mut line));
-            }
-            line += word;
+    let letters = Vec::from_iter(heading.chars());
+    let is_one_word = |before: &char, after: &char| match before {
+        ' ' | '_' => false,
+        '.' | '-' => !after.is_alphabetic(),
+        _ => !(before.is_lowercase() && after.is_uppercase()),
+    };
+    let mut words: Vec<String> = Vec::new();
+    for word in letters.chunk_by(is_one_word) {
+        match words.last_mut() {
+            Some(last) if last == "per " => last.extend(word),
+            _ => words.push(String::from_iter(word)),
         }
-        lines.push(line);
     }
-    lines
-}
 
-/// The width of these columns, including the gap after each.
-fn width_of(columns: &[TextColumn]) -> usize {
-    columns.iter().map(|column| column.width + GAP.len()).sum()
+    let width = words.iter().map(|word| length(word.trim_end())).fold(width, usize::max);
+    let mut lines: Vec<String> = Vec::new();
+    for word in words {
+        match lines.last_mut() {
+            Some(line) if length(line) + length(word.trim_end()) <= width => *line += &word,
+            _ => lines.push(word),
+        }
+    }
+    if lines.len() > MAX_HEADING_LINES {
+        return heading_lines(heading, width + width / HEADING_WIDTH);
+    }
+    lines.iter().map(|line| line.trim_end().to_owned()).collect()
 }
 
 /// Splits a cell into its value and its interval: `12.6 s` and ` (12.5–12.7)`.

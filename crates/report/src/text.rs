@@ -2,19 +2,21 @@
 
 use super::screen::{FAINT, FIGURE, GOOD, NAME, STRONG, Screen, WIDTH};
 use super::text_chart::chart_text;
-use super::{Block, Report};
+use super::{Block, NextStep, Report};
 
 /// Formats the answer and the overview of a report, and optionally its details.
 pub(crate) fn to_text(report: &Report, with_details: bool, screen: Screen) -> String {
     let answer: String = report.answer.lines().map(sentence_lines).collect();
-    let mut parts = Vec::from_iter(report.grade.iter().map(|block| block_text(block, screen)));
+    let mut parts =
+        Vec::from_iter(report.grade.iter().map(|block| block_text(block, screen, with_details)));
     parts.push(answer_text(&answer, screen) + &sentence_lines(&report.setup));
-    parts.extend(report.overview.iter().map(|block| block_text(block, screen)));
+    parts.extend(report.overview.iter().map(|block| block_text(block, screen, with_details)));
 
     if with_details {
         for section in &report.details {
-            let blocks =
-                Vec::from_iter(section.blocks.iter().map(|block| block_text(block, screen)));
+            let blocks = Vec::from_iter(
+                section.blocks.iter().map(|block| block_text(block, screen, with_details)),
+            );
             if blocks.iter().any(|block| !block.is_empty()) {
                 let underline = "-".repeat(length(&section.title).min(WIDTH));
                 parts.push(screen.paint(STRONG, &(wrapped(&section.title) + &wrapped(&underline))));
@@ -40,7 +42,7 @@ fn answer_text(answer: &str, screen: Screen) -> String {
     answer.lines().map(line_text).collect()
 }
 
-fn block_text(block: &Block, screen: Screen) -> String {
+fn block_text(block: &Block, screen: Screen, with_details: bool) -> String {
     match block {
         Block::Paragraph(text) => wrapped(text),
         Block::Note(text) => screen.paint(FAINT, &sentence_lines(text)),
@@ -49,7 +51,10 @@ fn block_text(block: &Block, screen: Screen) -> String {
         }
         Block::Lines(lines) => lines.lines().map(|line| format!("{line}\n")).collect(),
         Block::Facts(facts) => facts_text(facts, screen),
-        Block::Table(table) => table.to_text(screen),
+        Block::Table(table) => table.to_text(screen, with_details),
+        Block::NextStep(NextStep { text, command, .. }) => {
+            wrapped(text) + &block_text(&Block::Lines(command.clone()), screen, with_details)
+        }
         Block::Chart(chart) => chart_text(chart, screen),
     }
 }

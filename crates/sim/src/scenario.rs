@@ -60,7 +60,7 @@ pub use cluster_size::NODES_KEY;
 pub use conditions::{Conditions, use_conditions_file};
 pub use expectations::Expectation;
 pub use formulas::keys_with_formulas;
-pub(crate) use kinds::is_within;
+pub use kinds::is_within;
 pub use kinds::{DETECTOR_KIND, KindChange, TOPOLOGY_KIND, TriedKinds, change_kinds};
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
 pub use node_selection::select_nodes;
@@ -189,7 +189,14 @@ impl Scenario {
     }
 
     /// Reads a scenario. `loader` finds the files that it names; a folder can be passed directly.
+    /// Of several named cases, this reads the first.
     pub fn read(document: &Document, loader: impl Into<FileLoader>) -> Result<Scenario, Error> {
+        if crate::sweep::has_only_cases(document) {
+            let mut first_case = document.clone();
+            crate::sweep::take_first_case(&mut first_case)?;
+            return Scenario::read(&first_case, loader);
+        }
+
         let diagnostics = Diagnostics::default();
         // Nothing else is checked in a sweep, because its axes may set required keys.
         if let ValueKind::Table(entries) = &document.root().kind

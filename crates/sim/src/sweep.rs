@@ -39,10 +39,10 @@ use hbsim_base::error::{Diagnostics, Error, MisfitCause, printable};
 
 use crate::scenario::{
     DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds, is_within,
-    remove_empty_tables, set_key,
 };
 pub use arguments::{split_axes, values_of_argument};
 pub use axis::SweepAxis;
+pub use cases::{has_only_cases, replace_cases_that_set, take_first_case};
 use cells::{PathSearch, SweepCells};
 use setting::Setting;
 pub use writing::sweep_of_cases;
@@ -195,14 +195,7 @@ impl Sweep {
     /// The document of a combination.
     fn document(&self, base: &Document, combination: Combination) -> Result<Document, Error> {
         let mut document = base.clone();
-        for Setting { steps, key, value } in self.settings(combination) {
-            set_key(&mut document, &steps, value, &key).map_err(|reason| {
-                let diagnostics = Diagnostics::default();
-                diagnostics.add(&key, reason, None);
-                base.error(diagnostics)
-            })?;
-        }
-        remove_empty_tables(&mut document);
+        Setting::apply_all(self.settings(combination), &mut document)?;
         Ok(document)
     }
 

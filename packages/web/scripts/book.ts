@@ -8,6 +8,8 @@ import { repositoryAddress } from "./addresses";
 const [PROJECT, BOOK] = ["../..", "generated/book"];
 const LINK = /\[([^\]]*)\]\(([^)#:\s]+)(#[^)]*)?\)/g;
 const PICTURE = /<(?:img src|source [^>]*srcset)="([^":]+)"/g;
+/** book/tables.css fits these to a phone. */
+const TABLE_OF_MEANINGS = /^\|.*\| meaning \|.*\n(?:\|.*\n)+/gm;
 /** Other files than these would be downloaded by a browser, instead of shown. */
 const IS_PICTURE = /\.(png|gif|svg)$/;
 
@@ -42,6 +44,6 @@ function linksToPlayground(page: string): string {
 for (const page of pages) {
   const text = followLinks(page, readFileSync(join(PROJECT, page), "utf8"));
   mkdirSync(dirname(join(BOOK, page)), { recursive: true });
-  writeFileSync(join(BOOK, page), linksToPlayground(page) + text);
+  writeFileSync(join(BOOK, page), linksToPlayground(page) + text.replace(TABLE_OF_MEANINGS, '<div class="reference">\n\n$&\n</div>\n'));
 }
 writeFileSync(join(BOOK, "SUMMARY.md"), summary);

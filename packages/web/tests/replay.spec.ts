@@ -1,10 +1,10 @@
 // The replay in Explore.
 
 import { expect } from "@playwright/test";
-import { answer, open, score, slide, test } from "./support";
+import { answer, open, resize, score, slide, test } from "./support";
 
 test("a fault can be added, survives a reload, and can be undone", async ({ page }) => {
-  await open(page, "#/explore?scenario=gc-pauses&nodes=6");
+  await open(page, "#/explore?scenario=gc-pauses&nodes=6&set=faults.1.kind=none");
   await expect(score(page)).not.toContainText("Detection");
   await page.getByLabel("Node", { exact: true }).selectOption("n3");
   await page.getByRole("button", { name: "Crash", exact: true }).click();
@@ -131,8 +131,10 @@ test("an exercise is graded while it is edited, keeps its task, and gives its le
   await expect(page.locator(".fresh .grade tr", { hasText: "✗" })).toContainText("false_positives_per_node_day");
   await page.getByLabel("The scenario as TOML").getByText('"3s"').click();
   for (const key of ["End", "ArrowLeft", "ArrowLeft", "Backspace", "9"]) await page.keyboard.press(key);
-  await expect(page.locator(".fresh .grade")).toContainText(/^All goals are met.*Next: hbsim run 3-flapping$/);
+  await expect(page.locator(".fresh .grade")).toContainText(/^All goals are met.*Next: 3-flapping$/);
   await expect(page.locator(".notes")).toContainText("You may change");
+  await page.locator(".grade").getByRole("link").click();
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("3-flapping");
 });
 
 test("an exercise only has sliders for the keys of its task", async ({ page }) => {
@@ -140,4 +142,34 @@ test("an exercise only has sliders for the keys of its task", async ({ page }) =
   await expect(page.locator(".notes")).toContainText("You may change detector.timeout");
   await expect(page.getByRole("slider", { name: "timeout" })).toBeVisible();
   await expect(page.getByRole("slider", { name: /interval|packet loss/ })).toHaveCount(0);
+});
+
+for (const scenario of ["lossy-network", "split-brain", "1-packet-loss", "3-flapping"]) {
+  test(`a laptop shows Play and the sliders of ${scenario} without scrolling`, async ({ page }) => {
+    await open(page, `#/explore?scenario=${scenario}`);
+    // A screen of 768 pixels, less the bars of the browser.
+    await resize(page, { width: 1366, height: 650 });
+    await expect(answer(page)).toBeVisible();
+    await expect(page.getByRole("button", { name: "Play", exact: true })).toBeInViewport();
+    await expect(page.getByRole("slider").last()).toBeInViewport();
+  });
+}
+
+test("no button of a built-in scenario gives an error", async ({ page }) => {
+  test.slow();
+  await open(page, "#/explore");
+  const list = page.getByRole("navigation", { name: "Scenarios" }).locator("li b");
+  await expect(list.first()).toBeVisible();
+  const checked = page.locator(".explore[aria-busy=false]");
+  for (const name of await list.allTextContents()) {
+    await open(page, `#/explore?scenario=${name}&tab=report`);
+    await expect(checked.locator("[aria-current=page] b")).toHaveText(name);
+    await expect(page.locator(".notes")).toBeAttached();
+    for (const button of await page.locator(".notes button").all()) {
+      const settings = await button.textContent();
+      await button.dispatchEvent("click");
+      await expect(checked.locator(".changes")).toBeVisible();
+      expect.soft(await page.getByRole("alert").allTextContents(), `${name}: ${settings}`).toEqual([]);
+    }
+  }
 });

@@ -78,11 +78,11 @@ impl Figure {
 
     pub(super) fn heading(self, goals: &Goals) -> String {
         let text = match self {
-            Figure::Detection => &format!("detects\n({})", goals.detection_or_default().label()),
-            Figure::DetectionOfHang => "detects\na hang",
-            Figure::Survived(NodeFault::Pause) => "survives\npause",
+            Figure::Detection => &format!("detects ({})", goals.detection_or_default().label()),
+            Figure::DetectionOfHang => "detects hang",
+            Figure::Survived(NodeFault::Pause) => "survives pause",
             Figure::Survived(fault) => fault.noun(),
-            Figure::LostMonitor => "lost\nmonitor",
+            Figure::LostMonitor => "lost monitor",
             Figure::Messages => "msg/s",
         };
         text.to_owned()

@@ -29,7 +29,8 @@ fn legend(advice: &Advice) -> Vec<String> {
     if figures.iter().any(|figure| lacks_samples(advice, *figure)) {
         sentences.push("Faults with * were not measured on the real system.".to_owned());
     }
-    sentences.push("Detection times are the upper ends of their 95 % confidence intervals.".to_owned());
+    sentences
+        .push("Detection times are the upper ends of their 95 % confidence intervals.".to_owned());
     let twice = if scenario.has_handshakes() { ", and each probe needs two" } else { "" };
     sentences.push("Each fault is tried alone, without packet loss.".to_owned());
     sentences.push(format!("A delay is added to every round trip{twice}."));

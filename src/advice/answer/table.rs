@@ -32,7 +32,7 @@ pub(super) fn table(advice: &Advice) -> ReportTable {
 
     let mut headings = vec![String::new()];
     for name in &names {
-        headings.push(format!("#{}", in_narrow_lines(short_name(name, &advice.scenario))));
+        headings.push(format!("#{}", short_name(name, &advice.scenario)));
     }
     for figure in &figures {
         let mark = if lacks_samples(advice, *figure) { "*" } else { "" };
@@ -51,9 +51,7 @@ pub(super) fn table(advice: &Advice) -> ReportTable {
         cells.push(row);
     }
 
-    let mut table = ReportTable { key_columns: 1, ..ReportTable::new(&headings, cells) };
-    table.columns[1 + names.len()].starts_part = true;
-    table
+    ReportTable { key_columns: 1, ..ReportTable::new(&headings, cells) }
 }
 
 /// Leaves out the columns that would say nothing, or the same as another one.
@@ -90,28 +88,6 @@ fn short_name<'a>(name: &'a str, scenario: &Scenario) -> &'a str {
     } else {
         last_part
     }
-}
-
-/// Breaks a name such as `leader-elect-lease-duration` or `periodSeconds` between its words.
-fn in_narrow_lines(name: &str) -> String {
-    /// With this width, three names leave room for the figures.
-    const WIDTH: usize = 9;
-
-    let letters = Vec::from_iter(name.chars());
-    let is_one_word = |before: &char, after: &char| {
-        before.is_alphanumeric() && !(before.is_lowercase() && after.is_uppercase())
-    };
-    let mut text = String::new();
-    let mut line_length = 0;
-    for word in letters.chunk_by(is_one_word) {
-        if line_length > 0 && line_length + word.len() > WIDTH {
-            text.push('\n');
-            line_length = 0;
-        }
-        text.extend(word);
-        line_length += word.len();
-    }
-    text
 }
 
 /// The times of the table as bars. `None` if the cluster works with no setting.

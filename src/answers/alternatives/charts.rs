@@ -20,8 +20,8 @@ use hbsim_report::chart::{
 };
 
 use super::columns::{
-    BUSIEST, COSTS, Column, DETECTION, FAILED_PER_MONTH, FAILED_PER_RUN, FAILED_REQUESTS,
-    FALSE_POSITIVES, MESSAGES,
+    BUSIEST, BYTES, COSTS, Column, DETECTION, FAILED_PER_MONTH, FAILED_PER_RUN, FAILED_REQUESTS,
+    FALSE_POSITIVES, MESSAGES, cost_columns, harm_columns,
 };
 use super::keys::name_of;
 use super::{Alternative, Alternatives, Key, caveats};
@@ -43,30 +43,47 @@ const MAX_GRID_VALUES: usize = 24;
 const NEARLY_ALL: f64 = 0.85;
 
 /// What is drawn unless the user chooses, with the names of these charts.
-pub(super) const COLUMNS: [(&str, Column); 6] = [
+pub(super) const COLUMNS: [(&str, Column); 7] = [
     ("failed-requests", FAILED_PER_MONTH),
     ("failed-requests", FAILED_PER_RUN),
     ("false-positives", FALSE_POSITIVES),
     ("detection", DETECTION),
     ("messages", MESSAGES),
+    ("bytes", BYTES),
     ("busiest-node", BUSIEST),
 ];
 
-/// A chart for each chosen metric. Without a choice: the trade-off, clients, false positives,
-/// detection time and messages. A heat map follows if two numbers were swept.
-pub(super) fn all(table: &Alternatives) -> Vec<Chart> {
-    let mut charts = Vec::new();
+/// Values within this factor look alike in a chart.
+const NEARLY_EQUAL: f64 = 1.03;
+
+#[derive(Default)]
+pub(crate) struct Charts {
+    /// The first is the main chart.
+    pub shown: Vec<Chart>,
+    /// These say little, but can be asked for by name.
+    pub spare: Vec<Chart>,
+}
+
+/// A chart for each chosen metric, or else for the usual ones. The trade-off comes first if the
+/// interval or the detector was swept. A heat map follows if two numbers were swept.
+pub(super) fn all(table: &Alternatives) -> Charts {
+    let mut charts = Layout::new(table, numeric_keys(table)).charts();
     let has_detections = table.all.iter().any(|one| one.finite_estimate(DETECTION).is_some());
     if table.chosen.is_empty() && has_detections && table.has_any(FALSE_POSITIVES.metric) {
-        charts.push(Layout::for_trade_off(table).trade_off());
+        let trade_off = Layout::for_trade_off(table).trade_off();
+        // Whole scenarios can differ in anything, and have no key for an axis.
+        if table.keys.iter().any(|key| key.timing.is_some() || key.name == "scenario") {
+            charts.shown.insert(0, trade_off);
+        } else {
+            charts.spare.push(trade_off);
+        }
     }
-    charts.extend(Layout::new(table, numeric_keys(table)).charts());
-    charts.extend(heat_map(table));
+    charts.shown.extend(heat_map(table));
     charts
 }
 
 /// The charts of single metrics, with a bar for each alternative.
-pub(crate) fn bar_charts(table: &Alternatives) -> Vec<Chart> {
+pub(crate) fn bar_charts(table: &Alternatives) -> Charts {
     Layout { x_axis: None, ..Layout::new(table, numeric_keys(table)) }.charts()
 }
 
@@ -134,11 +151,12 @@ impl<'a> Layout<'a> {
         Layout { table, varied_keys, x_axis, colour_keys, panel_keys, lines }
     }
 
-    /// In the trade-off, the lines run along the timeouts if there are any. They are compared best
-    /// in one picture, so colours replace the panels unless there are too many lines.
+    /// In the trade-off, the lines run along the timeouts, or else along another key of the detector
+    /// or the interval. They are compared best in one picture, so colours replace the panels unless
+    /// there are too many lines.
     fn for_trade_off(table: &'a Alternatives) -> Self {
         let mut timeouts_first = numeric_keys(table);
-        timeouts_first.sort_by_key(|key| !key.is_timeout());
+        timeouts_first.sort_by_key(|key| Reverse(key.timing));
 
         let mut layout = Layout::new(table, timeouts_first);
         if layout.lines.len() <= MAX_GROUPS {
@@ -169,17 +187,16 @@ impl<'a> Layout<'a> {
     }
 
     /// A chart for each chosen metric, or else for each of the usual ones.
-    fn charts(&self) -> Vec<Chart> {
+    fn charts(&self) -> Charts {
         let table = self.table;
         if !table.chosen.is_empty() {
-            return table
-                .chosen
-                .iter()
-                .map(|metric| self.chart(Column::for_chart(*metric)))
-                .collect();
+            let shown =
+                table.chosen.iter().map(|metric| self.chart(Column::with_interval(*metric)));
+            return Charts { shown: shown.collect(), spare: Vec::new() };
         }
 
-        let mut columns = Vec::from_iter(table.first_in_all_rows(&FAILED_REQUESTS));
+        let mut columns = Vec::from_iter(harm_columns(table).first().copied());
+        columns.extend(table.first_in_all_rows(&FAILED_REQUESTS));
         columns.extend([FALSE_POSITIVES, DETECTION, MESSAGES]);
         // Whether the messages are spread over several nodes, instead of all passing through one.
         let spreads_messages = |one: &Alternative| {
@@ -189,14 +206,53 @@ impl<'a> Layout<'a> {
         if table.all.iter().any(spreads_messages) {
             columns.push(BUSIEST);
         }
-        columns.into_iter().map(|column| self.chart(column)).collect()
+
+        // That nothing changes can be the answer, and so can that something does not grow with the
+        // cluster.
+        let (mut flat, mut shown): (Vec<_>, Vec<_>) =
+            columns.into_iter().partition(|column| self.is_flat(*column));
+        if shown.is_empty() || self.x_axis.is_some_and(|key| key.name == "nodes") {
+            shown.append(&mut flat);
+        }
+        if cost_columns(table).contains(&BYTES) {
+            shown.push(BYTES);
+        } else {
+            flat.push(BYTES);
+        }
+        let [shown, spare] = [shown, flat]
+            .map(|columns| columns.into_iter().map(|column| self.chart(column)).collect());
+        Charts { shown, spare }
+    }
+
+    /// Whether all lines of a metric would be level, or all its bars alike, but for chance.
+    fn is_flat(&self, column: Column) -> bool {
+        let is_level = |rows: &Vec<&Alternative>| {
+            let estimates =
+                Vec::from_iter(rows.iter().filter_map(|one| one.finite_estimate(column)));
+            let is_near = |one: &Estimate, other: &Estimate| {
+                let upper_end = other.interval.map_or(other.value, |interval| interval.high);
+                // Counts can have very wide intervals, within which a trend is still worth seeing.
+                one.value <= NEARLY_EQUAL * other.value
+                    || (column.is_detection_time()
+                        && one.value <= upper_end
+                        && upper_end.is_finite())
+            };
+            estimates.iter().all(|one| estimates.iter().all(|other| is_near(one, other)))
+        };
+        if self.x_axis.is_some() {
+            self.lines.iter().all(is_level)
+        } else {
+            is_level(&self.lines.concat())
+        }
     }
 
     /// The chart of one metric.
     fn chart(&self, column: Column) -> Chart {
-        let usual =
-            COLUMNS.iter().find(|(_, usual)| *usual == column && self.table.chosen.is_empty());
-        let name = usual.map_or(column.metric.name(), |(name, _)| name);
+        let name = match COLUMNS.iter().find(|(_, usual)| *usual == column) {
+            _ if !self.table.chosen.is_empty() => column.metric.name(),
+            Some((name, _)) => name,
+            None => "harm",
+        };
         let title = column.title();
 
         // If there is nothing to see, a sentence takes the place of the chart.
@@ -378,7 +434,7 @@ fn numeric_keys(table: &Alternatives) -> Vec<&Key> {
     // The interval comes last, because it is read best as a line for each value. Otherwise, the key
     // with most values wins; then the timeout; and in a tie the later key.
     let mut keys = Vec::from_iter(table.keys.iter().rev().filter(|key| key.is_numeric));
-    keys.sort_by_key(|key| Reverse((!key.is_interval(), key.values.len(), key.name == "timeout")));
+    keys.sort_by_key(|key| Reverse((!key.is_interval(), key.values.len(), key.is_timeout())));
     keys
 }
 
@@ -413,7 +469,7 @@ fn heat_map(table: &Alternatives) -> Option<Chart> {
     }
 
     let coloured =
-        table.chosen.first().map_or(FALSE_POSITIVES, |metric| Column::for_chart(*metric));
+        table.chosen.first().map_or(FALSE_POSITIVES, |metric| Column::with_interval(*metric));
     if !table.has_any(coloured.metric) {
         return None;
     }

@@ -5,10 +5,13 @@
 //! undetected crash. [`main_columns`] applies all these rules.
 
 use hbsim_base::units::{byte_rate, short_duration};
+use hbsim_report::Importance;
 use hbsim_sim::results::Metric;
 
 use super::{Alternative, Alternatives};
 use crate::answers::clients::{availability_text, request_count};
+use crate::answers::harms::HARMS;
+use crate::answers::labels::label;
 use crate::answers::setup::capitalised;
 use crate::answers::uncertainty::NOTABLE_SHARE;
 
@@ -17,12 +20,10 @@ const MAX_ERROR_WITHOUT_INTERVAL: f64 = 0.15;
 /// Downtime and elections get a column if one row has this many times as much as another.
 const FAR_MORE: f64 = 2.0;
 
-/// A metric with its heading.
+/// A metric, and how it is shown.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) struct Column {
     pub metric: Metric,
-    /// Without "per run", which all totals get.
-    name: &'static str,
     /// Intervals in all columns would make the usual table hard to read.
     pub has_interval: bool,
     /// Whether it has the total of all runs, as a goal does.
@@ -30,54 +31,48 @@ pub(crate) struct Column {
 }
 
 impl Column {
-    const fn plain(metric: Metric, name: &'static str) -> Column {
-        Column { metric, name, has_interval: false, sums_runs: false }
+    const fn plain(metric: Metric) -> Column {
+        Column { metric, has_interval: false, sums_runs: false }
     }
 
-    const fn with_interval(metric: Metric, name: &'static str) -> Column {
-        Column { metric, name, has_interval: true, sums_runs: false }
+    pub(super) const fn with_interval(metric: Metric) -> Column {
+        Column { metric, has_interval: true, sums_runs: false }
     }
 
-    /// A column with the name that `--show` and the CSV have for it.
-    pub(super) fn of(metric: Metric) -> Column {
-        Column::with_interval(metric, metric.name())
-    }
-
-    /// A chart may end up on a slide, so the usual metrics have their names in words.
-    pub(super) fn for_chart(metric: Metric) -> Column {
-        let name = match metric {
-            Metric::DetectionMean => DETECTION.name,
-            Metric::FalsePositives => "false positives",
-            _ => {
-                let usual = [DETECTION, MEDIAN, FALSE_POSITIVES, WRONG_OPINIONS, FALSE_DOWNTIME];
-                let mut named = usual.iter().chain(&FAILED_REQUESTS).chain(&COSTS);
-                named
-                    .find(|column| column.metric == metric)
-                    .map_or(metric.name(), |column| column.name)
-            }
-        };
-        Column::with_interval(metric, name)
-    }
-
-    /// The title of its chart. A name from the CSV, such as `detection_s_p99`, stays as it is.
+    /// The title of its chart.
     pub(super) fn title(self) -> String {
-        if self.name.contains('_') { self.label() } else { capitalised(&self.label()) }
+        capitalised(&self.label())
     }
 
-    pub(super) fn heading(self) -> String {
+    /// Its name in a heading, in a sentence, or on an axis.
+    pub(super) fn label(self) -> String {
         let unit = if self.sums_runs {
-            "\nin all runs"
+            " in all runs"
         } else if self.metric.formula().is_total() {
-            "\nper run"
+            " per run"
         } else {
             ""
         };
-        format!("{}{unit}", self.name)
+        label(self.metric) + unit
     }
 
-    /// Its name in a sentence, or on an axis.
-    pub(super) fn label(self) -> String {
-        self.heading().replace('\n', " ")
+    /// How readily a narrow table leaves it out.
+    pub(super) fn importance(self, table: &Alternatives) -> Importance {
+        let is_main = self.is_detection_time()
+            || [FALSE_POSITIVES, FALSE_POSITIVE_RATE, MESSAGES].contains(&self);
+        if is_main || !table.chosen.is_empty() {
+            Importance::Essential
+        } else if has_goal(table, self)
+            || harm_columns(table).contains(&self)
+            || FAILED_REQUESTS.contains(&self)
+            || [UNDETECTED, WRONG_OPINIONS].contains(&self)
+        {
+            Importance::High
+        } else if COSTS.contains(&self) || self == CRASHES {
+            Importance::Low
+        } else {
+            Importance::Medium
+        }
     }
 
     pub(super) fn format(self, value: f64) -> String {
@@ -99,70 +94,64 @@ impl Column {
 }
 
 /// One undetected crash would make the mean of all infinite, so this leaves those crashes out.
-pub(super) const DETECTION: Column =
-    Column::with_interval(Metric::DetectedMean, "mean detection time");
+pub(super) const DETECTION: Column = Column::with_interval(Metric::DetectedMean);
 /// A table has room for one detection time: the first of these that has a goal, or else the mean.
 const DETECTION_TIMES: [Column; 5] = [
-    Column::with_interval(Metric::DetectedMean, "mean\ndetection"),
-    Column::with_interval(Metric::DetectionP50, "median\ndetection"),
-    Column::with_interval(Metric::DetectionP90, "p90 of\ndetection"),
-    Column::with_interval(Metric::DetectionP99, "p99 of\ndetection"),
-    Column::with_interval(Metric::DetectionP999, "p99.9 of\ndetection"),
+    Column::with_interval(Metric::DetectedMean),
+    Column::with_interval(Metric::DetectionP50),
+    Column::with_interval(Metric::DetectionP90),
+    Column::with_interval(Metric::DetectionP99),
+    Column::with_interval(Metric::DetectionP999),
 ];
-const MEDIAN: Column = Column::plain(Metric::DetectionP50, "median\ndetection time");
-pub(super) const CRASHES: Column = Column::plain(Metric::Crashes, "crashes");
-pub(super) const UNDETECTED: Column = Column::plain(Metric::Undetected, "undetected");
-pub(super) const UNNOTICED: Column = Column::plain(Metric::Unnoticed, "back\nunnoticed");
-pub(super) const ALREADY_DOWN: Column = Column::plain(Metric::AlreadyDead, "already\ndown");
+pub(super) const CRASHES: Column = Column::plain(Metric::Crashes);
+pub(super) const UNDETECTED: Column = Column::plain(Metric::Undetected);
+pub(super) const UNNOTICED: Column = Column::plain(Metric::Unnoticed);
+pub(super) const ALREADY_DOWN: Column = Column::plain(Metric::AlreadyDead);
 
-pub(super) const FALSE_POSITIVES: Column =
-    Column::with_interval(Metric::FalsePositivesPerRun, "false positives\nper run");
+pub(super) const FALSE_POSITIVES: Column = Column::with_interval(Metric::FalsePositivesPerRun);
 pub(super) const FALSE_POSITIVE_RATE: Column =
-    Column::with_interval(Metric::FalsePositivesPerNodeDay, "false positives\nper node-day");
-const VERDICTS: Column = Column::plain(Metric::Verdicts, "verdicts");
-const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart, "more\nat the\nstart");
-/// [`FALSE_POSITIVE_RATE`] with a short heading, for use beside the count per run.
-const PER_NODE_DAY: Column = Column::plain(Metric::FalsePositivesPerNodeDay, "per\nnode-day");
-const WRONG_OPINIONS: Column = Column::plain(Metric::WrongOpinions, "wrong\nopinions");
-const FALSE_DOWNTIME: Column = Column::plain(Metric::FalseDowntime, "false\ndowntime");
-const OUT_OF_SIGHT: Column = Column::plain(Metric::OutOfSight, "region out\nof sight");
-const ELECTIONS: Column = Column::plain(Metric::Elections, "elections");
-const FLAPS: Column = Column::plain(Metric::Flaps, "flaps");
+    Column::with_interval(Metric::FalsePositivesPerNodeDay);
+const VERDICTS: Column = Column::plain(Metric::Verdicts);
+const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart);
+/// [`FALSE_POSITIVE_RATE`] without its interval, for use beside the count per run.
+const PER_NODE_DAY: Column = Column::plain(Metric::FalsePositivesPerNodeDay);
+const WRONG_OPINIONS: Column = Column::plain(Metric::WrongOpinions);
+const FALSE_DOWNTIME: Column = Column::plain(Metric::FalseDowntime);
+const OUT_OF_SIGHT: Column = Column::plain(Metric::OutOfSight);
+const ELECTIONS: Column = Column::plain(Metric::Elections);
+const FLAPS: Column = Column::plain(Metric::Flaps);
 
-pub(super) const FAILED_PER_MONTH: Column =
-    Column::with_interval(Metric::FailedRequestsPerMonth, "failed requests\nper month");
-pub(super) const FAILED_PER_RUN: Column =
-    Column::with_interval(Metric::FailedRequests, "failed requests");
+pub(super) const FAILED_PER_MONTH: Column = Column::with_interval(Metric::FailedRequestsPerMonth);
+pub(super) const FAILED_PER_RUN: Column = Column::with_interval(Metric::FailedRequests);
 /// The best unit comes first. A fault that happens only once gives no rate per month.
 pub(super) const FAILED_REQUESTS: [Column; 2] = [FAILED_PER_MONTH, FAILED_PER_RUN];
 
-pub(super) const MESSAGES: Column = Column::plain(Metric::MessagesPerSecond, "messages\nper s");
-pub(super) const BUSIEST: Column =
-    Column::plain(Metric::BusiestNodeMessagesPerSecond, "busiest node:\nmessages/s");
-pub(super) const BYTES: Column = Column::plain(Metric::BytesPerSecond, "bytes\nper s");
-pub(crate) const COSTS: [Column; 4] = [
-    MESSAGES,
-    BYTES,
-    BUSIEST,
-    Column::plain(Metric::MessagesBetweenRegionsPerSecond, "messages/s\nbetween\nregions"),
-];
+pub(super) const MESSAGES: Column = Column::plain(Metric::MessagesPerSecond);
+pub(super) const BUSIEST: Column = Column::plain(Metric::BusiestNodeMessagesPerSecond);
+pub(super) const BYTES: Column = Column::plain(Metric::BytesPerSecond);
+pub(crate) const COSTS: [Column; 4] =
+    [MESSAGES, BYTES, BUSIEST, Column::plain(Metric::MessagesBetweenRegionsPerSecond)];
 
 /// What deployments and failures mean for clients, beside their failed requests.
-const CONSEQUENCES: [Column; 5] = [
-    Column::plain(Metric::LeaveMean, "leave\nknown\nafter"),
-    Column::plain(Metric::JoinMean, "join\nknown\nafter"),
-    Column::plain(Metric::FailoverMean, "mean\nfailover\ntime"),
-    Column::plain(Metric::UnfinishedFailovers, "unfinished\nfailovers"),
-    Column::plain(Metric::ConflictingWrites, "conflicting\nwrites"),
+const CONSEQUENCES: [Column; 4] = [
+    Column::plain(Metric::LeaveMean),
+    Column::plain(Metric::JoinMean),
+    Column::plain(Metric::FailoverMean),
+    Column::plain(Metric::UnfinishedFailovers),
 ];
 
 /// The chosen columns, or else those for how fast, how often wrong, and at what cost.
 pub(crate) fn main_columns(table: &Alternatives) -> Vec<Column> {
     if !table.chosen.is_empty() {
-        return table.chosen.iter().copied().map(Column::of).collect();
+        return table.chosen.iter().copied().map(Column::with_interval).collect();
     }
-    let mut columns =
-        [detection_columns(table), false_positive_columns(table), client_columns(table)].concat();
+    let mut columns = [
+        detection_columns(table),
+        false_positive_columns(table),
+        harm_columns(table),
+        client_columns(table),
+    ]
+    .concat();
 
     // Each goal gets a column, before the costs.
     let costs = cost_columns(table);
@@ -175,7 +164,7 @@ pub(crate) fn main_columns(table: &Alternatives) -> Vec<Column> {
                 || (column.metric == Metric::DetectedMean && goal.metric == Metric::DetectionMean)
         });
         if !has_column {
-            columns.push(Column { sums_runs, ..Column::of(goal.metric) });
+            columns.push(Column { sums_runs, ..Column::with_interval(goal.metric) });
         }
     }
     columns.extend(costs);
@@ -232,13 +221,18 @@ fn false_positive_columns(table: &Alternatives) -> Vec<Column> {
         columns.push(PER_NODE_DAY);
     }
 
-    // A longer partition has no more false positives than a shorter one, but longer ones.
-    let differ_only_in_downtime = any_two_rows(|a, b| {
+    // A longer partition has no more false positives than a shorter one, but longer ones. With
+    // probation or TCP there are even fewer.
+    let count_misleads = any_two_rows(|a, b| {
+        let [count, other] = [a, b].map(|one| one.value(FALSE_POSITIVES.metric));
+        let has_more_downtime = |factor| {
+            exceeds(a.value(Metric::FalseDowntime), factor, b.value(Metric::FalseDowntime))
+        };
         a.has(FALSE_POSITIVES.metric)
-            && a.value(FALSE_POSITIVES.metric) == b.value(FALSE_POSITIVES.metric)
-            && exceeds(a.value(Metric::FalseDowntime), FAR_MORE, b.value(Metric::FalseDowntime))
+            && ((count <= other && has_more_downtime(FAR_MORE))
+                || (exceeds(other, FAR_MORE, count) && has_more_downtime(1.0)))
     });
-    if differ_only_in_downtime {
+    if count_misleads {
         columns.push(FALSE_DOWNTIME);
     }
 
@@ -277,6 +271,12 @@ fn false_positive_columns(table: &Alternatives) -> Vec<Column> {
     columns
 }
 
+/// What `run` would stress for any row, such as a split brain.
+pub(super) fn harm_columns(table: &Alternatives) -> Vec<Column> {
+    let occurs = |metric: &Metric| table.visible_rows().any(|one| one.harms.contains(metric));
+    HARMS.into_iter().filter(occurs).map(Column::plain).collect()
+}
+
 /// Failed requests and other consequences, if there are any.
 fn client_columns(table: &Alternatives) -> Vec<Column> {
     let mut columns = vec![table.first_in_all_rows(&FAILED_REQUESTS).unwrap_or(FAILED_PER_RUN)];
@@ -295,6 +295,12 @@ fn client_columns(table: &Alternatives) -> Vec<Column> {
 
 /// The messages unless all rows have the same, and the costs that are not proportional to them.
 pub(super) fn cost_columns(table: &Alternatives) -> Vec<Column> {
+    // A node is less busy if fewer messages reach it, which is no news.
+    let arriving = |one: &Alternative| {
+        Some(1.0 - one.value(Metric::MessagesLost)? / one.value(Metric::MessagesSent)?)
+    };
+    let least_arriving = table.visible_rows().filter_map(arriving).fold(1.0, f64::min);
+
     let mut columns = Vec::new();
     for column in COSTS {
         // A cost is proportional to the messages if all rows have about the same cost per message.
@@ -303,7 +309,8 @@ pub(super) fn cost_columns(table: &Alternatives) -> Vec<Column> {
             .filter_map(|one| Some(one.value(column.metric)? / one.value(MESSAGES.metric)?));
         let lowest = per_message.clone().fold(f64::INFINITY, f64::min);
         let highest = per_message.fold(0.0, f64::max);
-        if highest > (1.0 + NOTABLE_SHARE) * lowest {
+        let discount = if column == BUSIEST { least_arriving } else { 1.0 };
+        if discount * highest > (1.0 + NOTABLE_SHARE) * lowest {
             columns.push(column);
         }
     }

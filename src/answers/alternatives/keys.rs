@@ -25,6 +25,17 @@ pub(crate) struct Key {
     pub is_numeric: bool,
     /// Its different labels. Numbers are in ascending order.
     pub values: Vec<String>,
+    pub timing: Option<Timing>,
+}
+
+/// The keys that trade detection time for false positives, with the most direct one last.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Timing {
+    Interval,
+    /// Its kind, or any other of its keys.
+    Detector,
+    /// Also a number of misses, or a threshold.
+    Timeout,
 }
 
 impl Key {
@@ -38,19 +49,15 @@ impl Key {
         if is_numeric {
             sort_by_number(&mut values, |value| parse_number(value));
         }
-        Key { name: name.to_owned(), position, is_numeric, values }
+        Key { name: name.to_owned(), position, is_numeric, values, timing: None }
     }
 
-    /// Whether it sets how long a detector waits. Presets have names such as
-    /// `session.timeout.ms`.
     pub(super) fn is_timeout(&self) -> bool {
-        ["timeout", "threshold", "misses", "suspicion_mult"]
-            .iter()
-            .any(|word| self.name.contains(word))
+        self.timing == Some(Timing::Timeout)
     }
 
     pub(super) fn is_interval(&self) -> bool {
-        self.name == "interval"
+        self.timing == Some(Timing::Interval)
     }
 
     /// Its value in a row; empty if the key does not apply there.

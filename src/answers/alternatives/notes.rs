@@ -1,7 +1,8 @@
 //! The notes below a table of alternatives, and the remarks that go with CSV and JSON.
 //!
 //! An *alternative* is one row of a sweep or a comparison. A note only appears if the table needs
-//! it. For example, "Parentheses show 95 % confidence intervals." needs a cell with such brackets.
+//! it. For example, "Parentheses show 95 % confidence intervals." needs a
+//! cell with one.
 
 use hbsim_base::units::{counted, format_number, round_with};
 use hbsim_report::{Block, NOT_SHOWN, Remark};
@@ -101,7 +102,7 @@ fn zeros_sentence(rows: &Alternatives, columns: &[Column]) -> Option<String> {
         }
     }
     (!limits.is_empty())
-        .then(|| format!("A count of 0 has an upper limit of {}.", limits.join(", or ")))
+        .then(|| format!("0 means fewer than {}, with 95 % confidence.", limits.join(", or ")))
 }
 
 /// The highest upper limit among the counts of zero, rounded up; `None` if there are none.

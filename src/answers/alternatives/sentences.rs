@@ -22,8 +22,11 @@ pub(super) fn finding_sentences(rows: &Alternatives) -> Vec<String> {
     for finding in rows.findings() {
         let mark = finding.mark();
         let marked = rows.all.iter().filter(|one| one.finding.map(Finding::mark) == Some(mark));
-        let count = counted(marked.count() as f64, rows.noun);
-        sentences.push(format!("In {count} ({mark}), {}.", finding.meaning()));
+        let which = match &Vec::from_iter(marked)[..] {
+            [only] if rows.noun == "case" => format!("the case \"{}\"", only.labels[0]),
+            several => counted(several.len() as f64, rows.noun),
+        };
+        sentences.push(format!("In {which} ({mark}), {}.", finding.meaning()));
     }
     sentences
 }

@@ -6,10 +6,10 @@
 //! cells are all empty is not added.
 
 use hbsim_base::units::short_number;
-use hbsim_report::{Block, ReportTable, Section};
+use hbsim_report::{Block, Importance, ReportTable, Section};
 use hbsim_sim::results::Metric;
 
-use super::columns::{COSTS, Column, FAILED_REQUESTS, MESSAGES, main_columns};
+use super::columns::{COSTS, Column, FAILED_REQUESTS, main_columns};
 use super::notes::column_notes;
 use super::{Alternative, Alternatives, MAX_ROWS, OWN_SETTING};
 use crate::answers::expectations::Grade;
@@ -25,14 +25,18 @@ pub(super) fn main_table(rows: &Alternatives) -> Block {
 pub(crate) fn table_of(rows: &Alternatives, columns: &[Column]) -> ReportTable {
     let mut table = table_of_keys(rows);
     let grades = rows.all.iter().map(|one| Grade::of_all(&one.goals).map_or("", Grade::mark));
-    table.add_column("", grades.map(str::to_owned));
+    table.add_column("goals", grades.map(str::to_owned));
 
     // Who decides explains why wrong opinions and false positives differ.
     let position = columns.iter().position(|column| column.metric == Metric::WrongOpinions);
     let (before, after) = columns.split_at(position.map_or(columns.len(), |position| position + 1));
     add_columns(rows, &mut table, before);
-    if rows.shared(|one| one.basis.decided_by).is_none() {
-        table.add_column("decided by", rows.all.iter().map(|one| one.basis.decided_by.to_owned()));
+    if rows.shared(|one| one.basis.decided_by).is_none()
+        && let Some(added) = table
+            .add_column("decided by", rows.all.iter().map(|one| one.basis.decided_by.to_owned()))
+        && rows.chosen.is_empty()
+    {
+        added.importance = Importance::High;
     }
     add_columns(rows, &mut table, after);
     table
@@ -49,7 +53,7 @@ pub(super) fn details(rows: &Alternatives) -> Section {
         let mut neighbours = rows.visible_rows().zip(rows.visible_rows().skip(1));
         let differs = neighbours.any(|(a, b)| a.value(metric) != b.value(metric));
         if !is_shown && differs {
-            columns.push(Column::of(metric));
+            columns.push(Column::with_interval(metric));
         }
     }
 
@@ -57,6 +61,9 @@ pub(super) fn details(rows: &Alternatives) -> Section {
     if !columns.is_empty() {
         let mut table = table_of_keys(rows);
         add_columns(rows, &mut table, &columns);
+        for column in &mut table.columns {
+            column.importance = Importance::Essential;
+        }
         blocks = vec![Block::Table(table), Block::Note(column_notes(rows, &columns).join(" "))];
     }
     Section::new("All other metrics that differ", blocks)
@@ -113,20 +120,24 @@ fn add_columns(rows: &Alternatives, table: &mut ReportTable, columns: &[Column])
             }
         };
 
-        let position = table.columns.len();
         let cells = rows.all.iter().map(|one| one.cell_with(column, format));
-        table.add_column(&format!("#{}", column.heading()), cells);
-        if let Some(added) = table.columns.get_mut(position) {
+        let importance = column.importance(rows);
+        if let Some(added) = table.add_column(&format!("#{}", column.label()), cells) {
             added.omits_repeats = COSTS.contains(&column);
-            // If the table is too wide, the costs move below it together. So each column may
-            // start a new part of the table, except for the costs that follow the messages.
-            added.starts_part = column == MESSAGES || !COSTS.contains(&column);
+            added.importance = importance;
         }
 
         // Failed requests only get the room for their causes if these tell rows apart.
-        let has_same_causes = rows.shared(|one| one.causes(column)).is_some();
-        if !(FAILED_REQUESTS.contains(&column) && has_same_causes) {
-            table.add_column("mostly from", rows.all.iter().map(|one| one.causes(column)));
+        let is_of_requests = FAILED_REQUESTS.contains(&column);
+        if is_of_requests && rows.shared(|one| one.causes(column)).is_some() {
+            continue;
+        }
+        let heading = if is_of_requests { "requests fail from" } else { "mostly from" };
+        if let Some(added) =
+            table.add_column(heading, rows.all.iter().map(|one| one.causes(column)))
+            && rows.chosen.is_empty()
+        {
+            added.importance = Importance::Medium;
         }
     }
 }

@@ -10,13 +10,11 @@ use hbsim_sim::results::{DetectedBy, Metric};
 use super::RunReport;
 use crate::answers::causes::{CAUSES, NamedCause, main_causes};
 use crate::answers::findings::failure_noun;
+use crate::answers::harms::{fails_over, node_seconds};
 use crate::answers::rare_faults::too_short_sentence;
 use crate::answers::setup::list_text;
 use crate::answers::uncertainty::NOTABLE_SHARE;
 
-/// When a partition ends, two nodes can mark each other down for a moment, even with a quorum. A
-/// split brain lasts for more than this share of a wrong opinion.
-const LASTING_SPLIT: f64 = 0.1;
 /// Fewer false positives say little about a rate, so the sentence gives their number.
 const MIN_EVENTS_FOR_RATE: f64 = 10.0;
 
@@ -24,12 +22,9 @@ pub(super) fn answer(report: &RunReport<'_>) -> String {
     let mut sentences =
         Vec::from_iter(report.summary.findings.iter().map(|finding| finding.sentence()));
     sentences.extend(report.summary.omission_sentences());
+    sentences.extend(report.summary.harms.iter().filter_map(|harm| harm_sentence(report, *harm)));
 
     let others = [
-        // What else went wrong. Unlike a `Finding`, it is only told of a single scenario.
-        killed_sentence(report),
-        unmonitored_sentence(report),
-        split_brain_sentence(report),
         silent_region_sentence(report),
         // The detection time, and what it leaves out.
         detection_sentence(report),
@@ -44,52 +39,26 @@ pub(super) fn answer(report: &RunReport<'_>) -> String {
     sentences.join(" ")
 }
 
-/// Says how long two nodes lead at once or, without elections, how long the two sides of a
-/// partition mark each other down.
-fn split_brain_sentence(report: &RunReport<'_>) -> Option<String> {
-    // Only a topology with elections has this metric.
-    if let Some(total) = report.value(Metric::TwoLeaders) {
-        return (total > 0.0)
-            .then(|| format!("Two nodes lead at once for {}.", report.total_time_text(total)));
-    }
-
-    let total = report.total(Metric::SplitBrain);
-    let mean_wrong_opinion_s = report.value(Metric::WrongOpinionMean).unwrap_or(0.0);
-    let count = report.sum_over_runs(|run| run.outcome.split_brains as f64);
-    let is_lasting = total > LASTING_SPLIT * mean_wrong_opinion_s * count;
-    is_lasting.then(|| {
-        format!(
-            "The two sides mark each other down for {}: a split brain.",
-            report.total_time_text(total)
-        )
-    })
-}
-
-/// A metric in node-seconds as a share of the time of all nodes, if that is more than half.
-/// The other sentences then describe only a small part of what happens.
-fn percent_if_most_of_node_time(report: &RunReport<'_>, metric: Metric) -> Option<String> {
-    let all =
-        f64::from(report.scenario.watched_nodes()) * report.sum_over_runs(|run| run.counted_s);
-    let share = report.total(metric) / all;
-    (share > 0.5).then(|| percent(share))
-}
-
-fn unmonitored_sentence(report: &RunReport<'_>) -> Option<String> {
-    let share = percent_if_most_of_node_time(report, Metric::Unmonitored)?;
-    Some(format!("Nobody can declare a node dead for {share} of the time."))
-}
-
-fn killed_sentence(report: &RunReport<'_>) -> Option<String> {
-    let share = percent_if_most_of_node_time(report, Metric::RestartDowntime)?;
-    let mut sentence = format!("Restarts or fencing keep the nodes down for {share} of the time.");
-    if report.scenario.actions.is_some_and(|actions| actions.fail_over.is_some()) {
-        // The nodes that a monitor watches are old leaders, which are meant to stay down.
-        if report.scenario.cluster().non_members() > 0 {
-            return None;
+fn harm_sentence(report: &RunReport<'_>, harm: Metric) -> Option<String> {
+    let time = report.total_time_text(report.total(harm));
+    let share = percent(report.total(harm) / node_seconds(report.scenario, report.records));
+    Some(match harm {
+        Metric::TwoLeaders => format!("Two nodes lead at once for {time}."),
+        Metric::SplitBrain => {
+            format!("The two sides mark each other down for {time}: a split brain.")
         }
-        sentence += " The figures for clients assume standbys that are not among them.";
-    }
-    Some(sentence)
+        Metric::Unmonitored => format!("Nobody can declare a node dead for {share} of the time."),
+        Metric::RestartDowntime => {
+            let mut sentence =
+                format!("Restarts or fencing keep the nodes down for {share} of the time.");
+            if fails_over(report.scenario) {
+                sentence += " The figures for clients assume standbys that are not among them.";
+            }
+            sentence
+        }
+        // Conflicting writes have a line among the facts.
+        _ => return None,
+    })
 }
 
 /// Says how a global monitor reacts when a region stops reporting, if that happens at least once

@@ -1,6 +1,6 @@
 //! Explains a wrong opinion: why it happened, and what would have prevented it.
 //!
-//! The *observer* has considered the living *subject* dead, and the engine has recorded the
+//! The *observer* has considered the live *subject* dead, and the engine has recorded the
 //! [`Cause`]. Each cause has a function here, which finds the details in the events. For packet
 //! loss, the answer reads like this:
 //!

@@ -103,7 +103,7 @@ fn results_do_not_need_their_logs() {
     );
     fs::remove_file(&log).expect("the log can be deleted");
     assert!(
-        hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout
+        hbsim_ok(&["report", utf8(&out), "--report", "-"]).stdout
             == fs::read_to_string(report).expect("a report")
     );
 }

@@ -217,8 +217,8 @@ fn files_that_hbsim_did_not_write_are_never_replaced() {
         &["run", utf8(&scenario), "--report", utf8(&scenario)][..],
         &["run", utf8(&scenario), "--report", utf8(&link)],
         &["run", utf8(&scenario), "--trace", utf8(&scenario)],
-        &["report", utf8(&out), "-o", utf8(&notes)],
-        &["report", utf8(&out), "-o", utf8(&out.join("summary.csv"))],
+        &["report", utf8(&out), "--report", utf8(&notes)],
+        &["report", utf8(&out), "--report", utf8(&out.join("summary.csv"))],
         &["sweep", utf8(&scenario), "--sweep", "seed=1,2", "--out", utf8(&out)],
         &["run", utf8(&out.join("scenario.toml")), "--replace", "--out", utf8(&out)],
     ] {

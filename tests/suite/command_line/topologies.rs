@@ -83,7 +83,7 @@ fn stored_results_give_the_same_report() {
     compare(&["--topologies", "pull", "--out", utf8(&out), "--report", utf8(&page)]);
     assert_eq!(CsvTable::read(&out, "runs.csv").rows().len(), 2 * 4);
 
-    let stored_page = hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout;
+    let stored_page = hbsim_ok(&["report", utf8(&out), "--report", "-"]).stdout;
     assert!(stored_page == std::fs::read_to_string(page).expect("the report"));
 }
 

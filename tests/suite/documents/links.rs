@@ -1,4 +1,4 @@
-//! Links between the documents lead to files and headings that exist.
+//! Links between the documents lead to files and headings that exist, and tables are whole.
 
 use std::fs;
 use std::path::Path;
@@ -45,4 +45,18 @@ fn every_link_has_a_target() {
     }
     assert!(count > 100, "only {count} links were found");
     assert!(broken.is_empty(), "{broken:#?}");
+}
+
+/// A script that replaces a row by its first cell can hit the wrong table.
+#[test]
+fn all_rows_of_a_table_have_the_same_number_of_cells() {
+    let bars = |row: &str| row.replace("\\|", "").matches('|').count();
+    for page in pages() {
+        let text = prose(&project().join(&page.name));
+        for (row, next) in text.lines().zip(text.lines().skip(1)) {
+            if row.starts_with('|') && next.starts_with('|') {
+                assert_eq!(bars(row), bars(next), "{}: {next}", page.name);
+            }
+        }
+    }
 }

@@ -24,7 +24,7 @@ const COMMANDS: [(&str, &str); 8] = [
     ("run run.toml --out out --report out.html --traffic --resume --format json", "out"),
     ("compare run.toml first --replications 3 --out out --resume --format csv", "out"),
     ("tune run.toml --detect mean<9s --out out --resume", "out"),
-    ("report results -o out.html", "out.html"),
+    ("report results --report out.html", "out.html"),
     ("run run.toml --trace out.json", "out.json"),
 ];
 

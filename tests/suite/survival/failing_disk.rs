@@ -195,7 +195,7 @@ fn a_command_that_fails_at_any_operation_leaves_complete_results_or_none() {
             "tune small.toml --set network.loss=0 --detect mean<9s --out out",
             "out",
         ),
-        ("report", run, other_run, "report out -o report.html", "report.html"),
+        ("report", run, other_run, "report out --report report.html", "report.html"),
         ("trace", run, &[], "run small.toml --trace trace.json", "trace.json"),
     ] {
         let folder = TestFolder::with_scenario(&format!("disk-{name}"), scenario);

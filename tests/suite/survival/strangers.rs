@@ -54,7 +54,7 @@ fn only_the_numbers_of_a_private_file_reach_errors_and_results() {
                 "mkdir work out; cp small.toml work; cp private work/.env
                 ln -s ../private work/link; ln -s .. work/up
                 hbsim run work/small.toml --out out/run
-                hbsim report out/run -o out/page.html
+                hbsim report out/run --report out/page.html
                 hbsim sweep work/small.toml --sweep seed=1 --shard 1/1 --out out/parts
                 hbsim merge out/parts --out out/sweep",
             );

@@ -104,7 +104,7 @@ pub fn percent(share: f64) -> String {
 pub fn format_bytes(bytes: f64) -> String {
     let mut amount = bytes;
     let mut unit = "bytes";
-    for larger in ["KB", "MB", "GB", "TB", "PB"] {
+    for larger in ["kB", "MB", "GB", "TB", "PB"] {
         if amount >= 1000.0 {
             amount /= 1000.0;
             unit = larger;

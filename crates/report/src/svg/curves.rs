@@ -18,6 +18,10 @@ use super::scale::Scale;
 use super::style::{Colour, Fill, Group, LineKind, Stroke, distinct};
 use crate::chart::{Curve, Mark, NumberAxis, VerticalLine};
 
+/// In pixels. All lines are equally wide, because different widths would suggest a rank.
+const LINE_WIDTH: f64 = 2.4;
+const POINT_RADIUS: f64 = 3.88;
+
 /// With more points in a panel, the lines of their intervals would hide them.
 const MAX_INTERVALS: usize = 60;
 /// The opacity of all confidence bands together, and the most that a single band has.
@@ -28,7 +32,6 @@ const MAX_BAND_OPACITY: f64 = 0.16;
 struct StyledCurve<'a> {
     curve: &'a Curve,
     group: Group<'a>,
-    width: f64,
     /// Its points and marks that the axes can show.
     points: Vec<[f64; 2]>,
     marks: Vec<&'a Mark>,
@@ -135,29 +138,16 @@ fn draw_legend(canvas: &mut Canvas, curves: &[StyledCurve<'_>], groups: &[Group<
 
 impl<'a> StyledCurve<'a> {
     fn new(curve: &'a Curve, groups: &[Group<'a>], x: Scale, y: Scale) -> Self {
-        /// The widths of lines, in pixels.
-        const USUAL_LINE: f64 = 2.4;
-        const THICKEST_LINE: f64 = 3.8;
-        const THINNEST_LINE: f64 = 1.4;
-
         let position = Group::position(groups, &curve.name);
         let mut group = groups[position];
         let chosen_colour = Colour::named(&curve.colour);
         group.colour = chosen_colour.unwrap_or(group.colour);
 
-        // Lines often coincide. Each is thinner than the one below it, so that all stay visible.
-        let width = if groups.len() >= 3 && !curve.stepped && chosen_colour.is_none() {
-            THICKEST_LINE
-                - (THICKEST_LINE - THINNEST_LINE) * position as f64 / (groups.len() - 1) as f64
-        } else {
-            USUAL_LINE
-        };
-
         // A height of zero is kept, because a logarithmic vertical axis has a place for it.
         let can_show = |[across, up]: [f64; 2]| x.can_show(across) && (y.can_show(up) || up == 0.0);
         let points = curve.points.iter().copied().filter(|point| can_show(*point)).collect();
         let marks = curve.marks.iter().filter(|mark| can_show([mark.x, mark.y])).collect();
-        StyledCurve { curve, group, width, points, marks }
+        StyledCurve { curve, group, points, marks }
     }
 
     /// The corners of the line through some points.
@@ -225,7 +215,7 @@ impl<'a> StyledCurve<'a> {
         let parts = self.points.split(is_logarithmic_zero);
         let mut parts = Vec::from_iter(parts.map(|part| self.corners(frame, part)));
         parts.retain(|corners| corners.len() > 1);
-        canvas.lines(parts, Stroke::solid(colour, self.width));
+        canvas.lines(parts, Stroke::solid(colour, LINE_WIDTH));
     }
 
     fn draw_points(&self, canvas: &mut Canvas, frame: &Frame, group_count: usize) {
@@ -235,7 +225,7 @@ impl<'a> StyledCurve<'a> {
         const FEW_SYMBOLS: usize = 6;
 
         let Group { symbol, colour, .. } = self.group;
-        let radius = 2.2 + 0.7 * self.width;
+        let radius = POINT_RADIUS;
         let count = self.points.len();
         let has_labels = self.marks.iter().any(|mark| !mark.label.is_empty());
         let is_short_line = count <= MAX_SYMBOLS && !self.curve.stepped;

@@ -56,8 +56,9 @@ fn draw_panel(
     groups: &[Group<'_>],
 ) {
     let Panel { left, right } = panel;
-    let value_texts =
-        Vec::from_iter(bars.iter().map(|bar| scale.format(round_with(bar.value, 3, f64::round))));
+    let value_texts = Vec::from_iter(
+        bars.iter().map(|bar| scale.format(round_with(bar.value, 3, f64::round_ties_even))),
+    );
 
     // The names stand to the left of the bars or above them, and the values to their right.
     let names_width = widest(bars.iter().map(|bar| &bar.name), Text::PLAIN) + GAP;

@@ -39,7 +39,7 @@ pub(super) fn draw(
     for (category, name) in categories.iter().enumerate() {
         let is_named_by_axis = *name == y_axis.label;
         if !is_named_by_axis && bars.iter().any(|bar| bar.heights[category] > 0.0) {
-            entries.push((Sample::area(Fill::of_category(category)), name.as_str()));
+            entries.push((Sample::area(Fill::of_category(category, categories)), name.as_str()));
         }
     }
     legend::draw(canvas, &entries);
@@ -72,7 +72,7 @@ fn draw_bar(canvas: &mut Canvas, frame: &Frame, bar: &StackedBar, categories: &[
             let top = y.pixel(sum + height);
             canvas.rect(
                 Rect { left: left + gap, top, right: right - gap, bottom },
-                Fill::of_category(category),
+                Fill::of_category(category, categories),
             );
             // The tooltip lists the categories as they are stacked, the last one on top.
             tooltip_lines.insert(0, format!("{} {name}", y.format(*height)));

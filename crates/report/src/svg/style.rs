@@ -27,6 +27,18 @@ const GROUP_COLOURS: [(Colour, &str); 10] = [
     (INK, "yours"),
 ];
 
+/// Each cause of false positives has the colour at its position here, in every chart.
+const CAUSES: [&str; 8] = [
+    "pauses",
+    "partitions",
+    "packet loss",
+    "late heartbeats",
+    "overload",
+    "paused observers",
+    "reports of others",
+    "starting nodes",
+];
+
 impl Colour {
     /// The colour of this name, if the style sheet has it.
     pub(super) fn named(name: &str) -> Option<Colour> {
@@ -48,10 +60,11 @@ impl Colour {
 struct Slot(usize);
 
 impl Slot {
-    /// The slot of the topology with which a name begins, as in `gossip, 1s`.
-    fn of_topology(name: &str) -> Option<Slot> {
+    /// The slot of a cause, or of the topology with which a name begins, as in `gossip, 1s`.
+    fn reserved_for(name: &str) -> Option<Slot> {
         let first_word = name.split([' ', ',']).next()?;
-        GROUP_COLOURS.iter().position(|(_, topology)| *topology == first_word).map(Slot)
+        let of_topology = GROUP_COLOURS.iter().position(|(_, topology)| *topology == first_word);
+        of_topology.or(CAUSES.iter().position(|cause| *cause == name)).map(Slot)
     }
 
     fn colour(self) -> Colour {
@@ -64,9 +77,9 @@ impl Slot {
     }
 }
 
-/// A slot for each name: that of its topology, or else the first free one.
+/// A slot for each name: that of its topology or cause, or else the first free one.
 fn assign_slots(names: &[&str]) -> Vec<Slot> {
-    let mut reserved = Vec::from_iter(names.iter().copied().map(Slot::of_topology));
+    let mut reserved = Vec::from_iter(names.iter().copied().map(Slot::reserved_for));
     // If all groups are variants of one topology, only the first keeps its slot, so that colours
     // tell them apart.
     if let [first, others @ ..] = &mut reserved[..]
@@ -192,10 +205,11 @@ impl Fill {
     }
 
     /// The fill of one of several categories. The first has no pattern.
-    pub(super) fn of_category(position: usize) -> Fill {
+    pub(super) fn of_category(position: usize, all: &[String]) -> Fill {
+        let slots = assign_slots(&Vec::from_iter(all.iter().map(String::as_str)));
         let patterns = [RISING, DOTS, FALLING, HORIZONTAL, VERTICAL, CHEQUERED, CROSSED];
         let pattern = position.checked_sub(1).map(|number| patterns[number % patterns.len()]);
-        Fill { pattern, ..Fill::solid(Slot(position).colour()) }
+        Fill { pattern, ..Fill::solid(slots[position].colour()) }
     }
 }
 

@@ -238,7 +238,7 @@ fn byte_counts_are_formatted_with_a_unit() {
     for (bytes, text) in [
         (0.0, "0 bytes"),
         (999.0, "999 bytes"),
-        (1_000.0, "1.0 KB"),
+        (1_000.0, "1.0 kB"),
         (2.5e9, "2.5 GB"),
         (1.2e14, "120 TB"),
     ] {

@@ -189,13 +189,13 @@ fn has_own_network(scenario: &Scenario) -> bool {
 
 /// The words with which results name the conditions: `on a quiet network`.
 pub(super) fn conditions_text(scenario: &Scenario) -> String {
-    let disturbs_living_nodes = scenario
+    let disturbs_live_nodes = scenario
         .own_faults()
         .iter()
         .any(|fault| !fault.stops_nodes() && !scenario.has_no_effect(fault));
     let conditions = scenario.conditions.as_ref();
     let about = conditions.map_or("on a quiet network", |conditions| &conditions.about);
-    let own = match (has_own_network(scenario), disturbs_living_nodes) {
+    let own = match (has_own_network(scenario), disturbs_live_nodes) {
         (true, true) => "network and faults",
         (true, false) => "network",
         (false, true) => "faults",

@@ -16,7 +16,7 @@ use super::main_key;
 const TABLES_WITH_FORMULAS: [&str; 3] = ["topology", "detector", "verdict"];
 
 /// A text without any of these is taken for a plain duration, whose errors say more.
-const SIGNS_OF_A_FORMULA: [&str; 3] = ["*", "interval", "timeout"];
+const SIGNS_OF_A_FORMULA: [&str; 5] = ["*", "s+", " + ", "interval", "timeout"];
 
 const EXAMPLE: &str = "write a formula such as \"3 * interval + 500ms\"";
 

@@ -132,7 +132,13 @@ pub(super) fn explain_unknown_key(error: &mut Diagnostic, document: &Document) {
             format!("{original_help} {elsewhere}")
         } else if is_at_top {
             // A key at the top of the file most likely just lacks its table.
-            format!("it belongs {places}; see hbsim help {name}")
+            let keys = nearest_keys(|key| key.declaration.name == name);
+            let fits_kind = |key: &&DeclaredKey| {
+                let kind = document.text_at(&format!("{}.kind", key.table));
+                key.kind.is_none() || kind.is_none() || key.kind == kind
+            };
+            let condition = if keys.iter().any(fits_kind) { "" } else { ", with another `kind`" };
+            format!("it belongs {places}{condition}; see hbsim help {name}")
         } else {
             format!("{original_help}. {elsewhere}")
         });

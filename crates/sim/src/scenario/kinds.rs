@@ -121,7 +121,7 @@ fn with_each_kind(document: &Document, path: &str, kinds: &[String]) -> Vec<Docu
 }
 
 /// Whether a path is this one, or lies in its table.
-pub(crate) fn is_within(path: &str, outer: &str) -> bool {
+pub fn is_within(path: &str, outer: &str) -> bool {
     path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 

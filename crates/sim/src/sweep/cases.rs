@@ -10,9 +10,10 @@
 //! other axes. `--sweep case=lossy` selects some of them.
 
 use hbsim_base::config::{Document, TableEntry, Value, ValueKind, closest_match, parse_path};
-use hbsim_base::error::{Diagnostics, SourceLocation, printable};
+use hbsim_base::error::{Diagnostics, Error, SourceLocation, printable};
 
 use super::{Setting, SweepAxis};
+use crate::scenario::{full_path, is_within};
 
 /// A name and its settings.
 #[derive(Clone, Debug)]
@@ -26,6 +27,57 @@ pub(super) struct NamedCase {
 /// Help for invalid cases.
 const EXAMPLE: &str =
     "write [sweep.cases.NAME] and below it the values of the case: \"network.loss\" = 0.1";
+
+/// Whether `[sweep]` has named cases and nothing else. Such a file can also stand for one scenario.
+pub fn has_only_cases(document: &Document) -> bool {
+    let Some(Value { kind: ValueKind::Table(entries), .. }) = document.at("sweep") else {
+        return false;
+    };
+    entries.len() == 1 && entries.contains_key("cases")
+}
+
+/// Turns a file that has only cases into its first case, and notes that.
+pub fn take_first_case(document: &mut Document) -> Result<(), Error> {
+    let cases = only_cases(document)?;
+    let Some(first) = cases.first() else { return Ok(()) };
+    first.replace_all_in(document)?;
+    document.notes.push(format!("this is only the first case of the file, \"{}\"", first.name));
+    Ok(())
+}
+
+/// Whoever sets or sweeps a key of the cases wants their own values instead. So if a case sets one of
+/// these paths, only the first case remains, as a plain scenario.
+pub fn replace_cases_that_set(paths: &[&str], document: &mut Document) -> Result<(), Error> {
+    // Invalid cases are reported later, unless an option repairs or removes them.
+    let cases = only_cases(document).unwrap_or_default();
+    let is_set = |path: &String| {
+        let mut keys = cases.iter().flat_map(|case| &case.settings).map(Setting::path);
+        keys.any(|key| is_within(&key, path) || is_within(path, &key))
+    };
+    let Some(path) = paths.iter().filter_map(|path| full_path(document, path).ok()).find(is_set)
+    else {
+        return Ok(());
+    };
+    cases[0].replace_all_in(document)?;
+    if !cases[0].settings.is_empty() {
+        let name = &cases[0].name;
+        document
+            .notes
+            .push(format!("the cases set {path}, too, so only the first remains, \"{name}\""));
+    }
+    Ok(())
+}
+
+/// Empty unless the document [`has_only_cases`].
+fn only_cases(document: &Document) -> Result<Vec<NamedCase>, Error> {
+    if !has_only_cases(document) {
+        return Ok(Vec::new());
+    }
+    let entry = document.clone().remove("sweep.cases").expect("it has cases");
+    let diagnostics = Diagnostics::default();
+    let cases = read_cases(&entry, document, &diagnostics);
+    if diagnostics.count() == 0 { Ok(cases) } else { Err(document.error(diagnostics)) }
+}
 
 /// Reads `cases`, a table with one table for each case, in the order of the file.
 pub(super) fn read_cases(
@@ -97,6 +149,12 @@ fn read_case(
 }
 
 impl NamedCase {
+    /// Removes `[sweep]` from a document, and makes the changes of this case.
+    fn replace_all_in(&self, document: &mut Document) -> Result<(), Error> {
+        document.remove("sweep");
+        Setting::apply_all(self.settings.clone(), document)
+    }
+
     fn sets(&self, steps: &[String]) -> bool {
         self.settings.iter().any(|setting| setting.steps == steps)
     }

@@ -2,9 +2,9 @@
 //! settings, and a cell is the scenario with some settings applied.
 
 use hbsim_base::config::{Document, TableEntry, Value, ValueKind, parse_path};
-use hbsim_base::error::{Diagnostics, SourceLocation};
+use hbsim_base::error::{Diagnostics, Error, SourceLocation};
 
-use crate::scenario::{full_path, with_kind};
+use crate::scenario::{full_path, remove_empty_tables, set_key, with_kind};
 
 #[derive(Clone, Debug)]
 pub(super) struct Setting {
@@ -39,6 +39,23 @@ impl Setting {
             }
         }
         settings
+    }
+
+    /// Whole tables are set before their keys.
+    pub(super) fn apply_all(
+        mut settings: Vec<Setting>,
+        document: &mut Document,
+    ) -> Result<(), Error> {
+        settings.sort_by_key(|setting| setting.steps.len());
+        for Setting { steps, key, value } in settings {
+            if let Err(reason) = set_key(document, &steps, value, &key) {
+                let diagnostics = Diagnostics::default();
+                diagnostics.add(&key, reason, None);
+                return Err(document.error(diagnostics));
+            }
+        }
+        remove_empty_tables(document);
+        Ok(())
     }
 
     pub(super) fn path(&self) -> String {

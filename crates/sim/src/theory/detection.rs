@@ -94,14 +94,14 @@ fn decided_by_observers(
         matches!(scenario.detector.check, CheckSchedule::Scan { phase: None, .. });
     let detect_together =
         !independent_phases && !has_random_checks && observer.latency.min == observer.latency.max;
-    let trusts_living_nodes = observer.trusts_living_nodes();
+    let trusts_live_nodes = observer.trusts_live_nodes();
     let announces_intervals = scenario.heartbeat_timing().announced.is_some();
-    let mean_accuracy: MeanAccuracy = if trusts_living_nodes && announces_intervals {
+    let mean_accuracy: MeanAccuracy = if trusts_live_nodes && announces_intervals {
         // Long gaps between heartbeats have longer timeouts if they are announced.
         Ok(PredictedValue::AtLeast)
-    } else if trusts_living_nodes && (observer_count == 1 || detect_together) {
+    } else if trusts_live_nodes && (observer_count == 1 || detect_together) {
         Ok(PredictedValue::Exactly)
-    } else if trusts_living_nodes && quorum == 1 {
+    } else if trusts_live_nodes && quorum == 1 {
         // The first of several observers decides, and it is faster than the average one.
         Ok(PredictedValue::AtMost)
     } else if observer_count == 1 {
@@ -125,7 +125,7 @@ fn decided_after_report(observer: &Observer<'_>, max_wait: f64) -> [TheoryClaim;
 
     let mean_accuracy: MeanAccuracy = if observer.loss > 0.0 {
         Err("a report may be lost")
-    } else if observer.trusts_living_nodes() {
+    } else if observer.trusts_live_nodes() {
         Ok(PredictedValue::Exactly)
     } else {
         Err("a node may already be marked down when it crashes")
@@ -142,7 +142,7 @@ fn claims_with_wait(
 ) -> [TheoryClaim; 3] {
     let [earliest, mean, latest] = claims_without_values(DetectedBy::Authority);
 
-    let earliest = if observer.trusts_living_nodes() {
+    let earliest = if observer.trusts_live_nodes() {
         let sum = observer.earliest().plus(wait_name, wait_s.min);
         earliest.with_sum(sum, PredictedValue::AtLeast)
     } else {

@@ -92,7 +92,7 @@ impl Observer<'_> {
         let is_memoryless = self.scenario.detector.kind.implementation().resets_on_reply()
             && self.scenario.network.default.bursts.is_none()
             && !self.scenario.verdict.policy.is_some_and(|policy| policy.requires_recovery());
-        if !is_memoryless && !self.trusts_living_nodes() {
+        if !is_memoryless && !self.trusts_live_nodes() {
             return Err("heartbeats that were lost long before the crash may still count");
         }
 
@@ -129,7 +129,7 @@ impl Observer<'_> {
     }
 
     /// Whether heartbeats are neither lost nor so late that a live node is suspected.
-    pub(super) fn trusts_living_nodes(&self) -> bool {
+    pub(super) fn trusts_live_nodes(&self) -> bool {
         /// Less than the nanosecond by which `at_deadline = "late"` shortens the timeout.
         const ROUNDING_ERROR: f64 = 0.5e-9;
         // In the worst case, a heartbeat with the shortest latency starts the timeout, and the next
@@ -349,7 +349,7 @@ impl Observer<'_> {
             1
         };
         let undelayed_verdicts = f64::from(limit.max_burst(fewest_watched));
-        expected_crashes(scenario) > undelayed_verdicts || !self.trusts_living_nodes()
+        expected_crashes(scenario) > undelayed_verdicts || !self.trusts_live_nodes()
     }
 }
 

@@ -122,7 +122,7 @@ impl WrongOpinions {
             return Err("a node that restarts may be suspected until its first heartbeat arrives"
                 .to_owned());
         }
-        if observer.trusts_living_nodes() {
+        if observer.trusts_live_nodes() {
             let formula = "0, because every heartbeat arrives in time".to_owned();
             return Ok(WrongOpinions {
                 recurrence_s: f64::INFINITY,

@@ -30,7 +30,7 @@ from ._results import Chart, Page, Results, read_results
 from ._shards import KeptParts, simulate_shards
 
 # The last line of a text names options that only the command line has.
-ADVICE_ON_OPTIONS = re.compile(r"^.* with --report FILE\.html\.\n\Z", re.MULTILINE)
+ADVICE_ON_OPTIONS = re.compile(r"^(More with --all.*|.* with --report FILE\.html\.)\n\Z", re.MULTILINE)
 
 
 def run(scenario: Scenario, changes: Changes | None = None, **options: Unpack[Options]) -> Results:

@@ -19,6 +19,7 @@ from tqdm import tqdm
 
 MISSED_GOAL = 1
 PROGRESS = "progress: "
+WRITTEN = "wrote "
 WARNING = "warning: "
 ERROR = "error: "
 # These lines name options and temporary files that the user has never seen.
@@ -113,7 +114,7 @@ def follow(stderr: Iterable[str], show_progress: bool) -> str:
             elif line.startswith(WARNING):
                 bar.clear()
                 warn(line.removeprefix(WARNING).rstrip())
-            elif not INTERRUPTED.match(line):
+            elif not INTERRUPTED.match(line) and not line.startswith(WRITTEN):
                 bar.clear()
                 sys.stderr.write(line)
     return with_python_options(error.removeprefix(ERROR).rstrip())

@@ -101,10 +101,16 @@ class Results(pd.DataFrame):
             return str(pd.DataFrame(self)._repr_html_())  # type: ignore[operator]
         # Viewers of notebooks remove scripts and inline SVG, but keep an image.
         image = base64.b64encode(self.chart.svg.encode()).decode()
-        return f'<pre>{html.escape(self.text)}</pre><img alt="The main chart" src="data:image/svg+xml;base64,{image}">'
+        return f'{overview_of(self.report)}<img alt="The main chart" src="data:image/svg+xml;base64,{image}">'
 
     def _is_unchanged(self) -> bool:
         return any(self.equals(table) for table in getattr(self, "tables", {}).values())
+
+
+def overview_of(report: Page) -> str:
+    """The answer, the tables and the notes of a page, without its charts and its commands for a terminal."""
+    overview = re.split(r'<section>|<details class="section">|</main>', report.html.partition("</h1>")[2])[0]
+    return re.sub(r"<(figure|aside)\b.*?</\1>|</header>|<main>", "", overview, flags=re.DOTALL)
 
 
 def read_results(folder: Path, main_table: str, *, text: str, chart: Chart, report: Page, missed_goal: bool) -> Results:

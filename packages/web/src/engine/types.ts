@@ -73,6 +73,7 @@ export interface Table {
 export type Block =
   | { kind: "paragraph" | "note" | "code" | "lines"; content: string }
   | { kind: "facts"; content: [string, string][] }
+  | { kind: "next-step"; content: { text: string; scenario: string | null } }
   | { kind: "table"; content: Table }
   | { kind: "chart"; content: Chart };
 
@@ -133,6 +134,8 @@ export interface Description {
   evidence: string;
   nodes: number;
   swept: string[];
+  /** The names of its cases, if nothing else is swept. A run and a replay take the first. */
+  cases: string[];
   faults: number;
   messages: number;
   first_cell_messages: number;

@@ -6,6 +6,7 @@ import type { Description, ScenarioInput } from "../engine/types";
 import { changedScenario, type Link, type LinkProps, withoutKeys } from "../link";
 import { Code, DownloadButton } from "../parts/buttons";
 import { Blocks, Headline, Remarks } from "../parts/report";
+import { PHONE, useMedia } from "../parts/screen";
 import { Failures, Result, usePermission } from "../parts/status";
 import { withAttachedUnits } from "../parts/words";
 import { isAddedFault } from "../picture/faults";
@@ -28,6 +29,9 @@ const countTables = (text: string) =>
     ?.join()
     .match(/\bkind\s*=/g)?.length;
 
+/** The page itself says which case it shows. */
+const isNews = (warning: string) => !warning.includes("only the first case");
+
 export function Explore({ link, change }: LinkProps) {
   const name = link.scenario || FIRST_SCENARIO;
   const builtIn = useBuiltIn(name);
@@ -43,14 +47,14 @@ export function Explore({ link, change }: LinkProps) {
   const builtInText = builtIn.latest ? withoutNotes(builtIn.latest.text) : builtIn.failure ? "" : undefined;
   const text = link.text ?? builtInText;
   const hasChanges =
-    Boolean(link.set.length || link.in || link.nodes || link.seed) && !original.latest?.data.swept.length;
+    Boolean(link.set.length || link.in || link.nodes || link.seed) && original.latest?.data.swept.every((key) => key === "case");
   const edit = (edited: string) => {
     // An added fault has a position among those of the text, and could replace a new one.
     const keepsFaults = countTables(edited) === countTables(text ?? "");
     change({ text: edited, t: "", window: "", set: link.set.filter((one) => keepsFaults || !isAddedFault(one)) });
   };
   return (
-    <div class="columns explore">
+    <div class="columns explore" aria-busy={!described.fresh && !described.failure && !builtIn.failure}>
       <div>
         <List link={link} current={link.text === null ? name : ""} />
         {text !== undefined && <Editor name={EDITED_NAME} text={text} failure={described.failure} onChange={edit} />}
@@ -117,7 +121,7 @@ interface ResultsProps extends LinkProps {
 }
 
 function Results({ scenario, description, written, isValid, hasFailed, link, change }: ResultsProps) {
-  const isSweep = description.swept.length > 0;
+  const isSweep = description.swept.length > 0 && description.cases.length === 0;
   const tab = Object.hasOwn(TABS, link.tab) ? link.tab : isSweep ? "sweep" : "replay";
   const withoutSweep = (input: ScenarioInput) =>
     isSweep ? { ...input, set: [{ key: "sweep", value: "{}" }, ...input.set] } : input;
@@ -132,24 +136,33 @@ function Results({ scenario, description, written, isValid, hasFailed, link, cha
   const sliders = slidersFor(original.latest?.data ?? description);
   const task = isExercise(written.text) && original.latest?.data.try;
   const notes = original.latest && <Notes description={original.latest.data} change={change} />;
+  // The grade of an exercise would push the sliders out of a laptop's window.
+  const isBelowSliders = !useMedia(PHONE) && Boolean(task);
+  const result = (
+          <Result asked={run}>
+            {({ report }) => (
+              <>
+                <div class="grade">
+                  {/* The task stands above, where it stays during a run. */}
+                  <Blocks blocks={report.grade.filter(({ content }) => content !== task)} />
+                </div>
+                <Headline report={{ ...report, warnings: report.warnings.filter(isNews) }} />
+                <Remarks report={report} />
+              </>
+            )}
+          </Result>
+  );
   return (
     <div hidden={hasFailed}>
       <p class="note">{description.about}</p>
       {task && notes}
       {question}
-      {tab === "replay" && (
-        <Result asked={run}>
-          {({ report }) => (
-            <>
-              <div class="grade">
-                {/* The task stands above, where it stays during a run. */}
-                <Blocks blocks={report.grade.filter(({ content }) => content !== task)} />
-              </div>
-              <Headline report={report} />
-              <Remarks report={report} />
-            </>
-          )}
-        </Result>
+      {tab === "replay" && !isBelowSliders && result}
+      {tab !== "sweep" && description.cases.length > 1 && (
+        <p class="note">
+          This is the case “{description.cases[0]}”. The tab Sweep compares it with “
+          {description.cases.slice(1).join("” and “")}”.
+        </p>
       )}
       <nav class="tabs" aria-label="Views">
         {Object.entries(TABS).map(([name, label]) => (
@@ -164,7 +177,9 @@ function Results({ scenario, description, written, isValid, hasFailed, link, cha
           sliders={task ? sliders.filter(({ key }) => task.includes(key)) : sliders}
           link={link}
           change={change}
-        />
+        >
+          {isBelowSliders && result}
+        </Picture>
       )}
       {tab === "sweep" && <Sweep {...{ scenario, description, link, change }} />}
       {tab === "report" && (

@@ -18,13 +18,17 @@ export interface Suggestion {
 /** A value is quoted, or ends before the punctuation of its sentence. */
 const OPTION = /--set\s(?:'([^']+)'|(\S*[^\s.,:;)]))/g;
 const OPTIONS = new RegExp(`${OPTION.source}(?:\\s${OPTION.source})*`, "g");
+/** "Add --set …" builds on the previous suggestion. */
+const ADDITION = /\badd\s+$/i;
 
 export function suggestionsIn(text: string): Suggestion[] {
   const parts: Suggestion[] = [];
   let position = 0;
   for (const { 0: options, index } of text.matchAll(OPTIONS)) {
     const settings = [...options.matchAll(OPTION)].map(([, quoted, plain]) => quoted ?? plain ?? "");
-    parts.push({ text: text.slice(position, index) }, { text: settings.join(" "), settings });
+    const before = text.slice(position, index);
+    const earlier = ADDITION.test(before) ? (parts.at(-1)?.settings ?? []) : [];
+    parts.push({ text: before }, { text: settings.join(" "), settings: [...earlier, ...settings] });
     position = index + options.length;
   }
   return [...parts, { text: text.slice(position) }];

@@ -24,11 +24,11 @@ export function Sweep({ scenario, description, link, change }: Props) {
   const swept = useAnswerWithFiles(isAllowed ? { sweep } : null);
   return (
     <>
-      {description.swept.length ? (
+      {description.swept.length && !description.cases.length ? (
         <p class="note">The table [sweep] at the end of the scenario says what is swept.</p>
       ) : (
         <label class="axes">
-          What to sweep: one key with its values on each line
+          What {description.cases.length > 0 && "else "}to sweep: one key with its values on each line
           <textarea
             rows={2}
             spellcheck={false}

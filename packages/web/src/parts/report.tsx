@@ -2,6 +2,7 @@
 
 import { usePicture } from "../engine/hooks";
 import type { Block, Chart, Report, Table } from "../engine/types";
+import { writeLink } from "../link";
 import { Code, DownloadButton } from "./buttons";
 import { useSize } from "./screen";
 import { withAttachedUnits } from "./words";
@@ -60,6 +61,15 @@ function BlockView({ block }: { block: Block }) {
       return <Code text={block.content} />;
     case "lines":
       return <pre>{block.content}</pre>;
+    case "next-step": {
+      const { text, scenario } = block.content;
+      if (!scenario) return null;
+      return (
+        <p>
+          {text} <a href={writeLink({ screen: "explore", scenario })}>{scenario}</a>
+        </p>
+      );
+    }
     case "table":
       return <TableView table={block.content} />;
     case "chart":
@@ -92,7 +102,7 @@ export function Headline({ report }: { report: Report }) {
   const sentences = withAttachedUnits(report.answer).split(/(?<=\.\s)(?=[A-Z])/);
   return (
     <>
-      <p class="answer">
+      <p class="answer" hidden={!report.answer}>
         {sentences.map((text, index) => (index === 0 || text.startsWith("Warning:") ? <strong>{text}</strong> : text))}
       </p>
       {report.warnings.map((warning) => (

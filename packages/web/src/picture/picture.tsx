@@ -1,5 +1,6 @@
 // One run to watch and to change: the cluster, the lanes, the clock and the sliders.
 
+import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { quick } from "../engine/engine";
 import { useAnswer } from "../engine/hooks";
@@ -30,6 +31,8 @@ interface View {
 interface Props extends LinkProps {
   scenario: ScenarioInput;
   sliders: Slider[];
+  /** What the sliders are moved for. It stands right below them. */
+  children?: ComponentChildren;
 }
 
 export function Picture(props: Props) {
@@ -54,7 +57,7 @@ export function Picture(props: Props) {
           isFresh={Boolean(replay.fresh)}
         />
       ) : (
-        <div class="placeholder" />
+        <div class="placeholder">{props.children}</div>
       )}
       <Failures of={[described, replay]} />
       <Progress asked={replay} />
@@ -179,6 +182,21 @@ function Player(props: PlayerProps) {
   const who = watcher && !isMember(watcher) && observers.length === 1 ? "the monitor" : observer;
   return (
     <div class={`picture ${showsTruth ? "" : "blind"}`} aria-busy={!isFresh}>
+      <section class="desk">
+        <Transport clock={clock}>
+          <label class="switch">
+            <input type="checkbox" checked={showsTruth} onChange={() => setShowsTruth(!showsTruth)} />
+            Show the truth
+          </label>
+        </Transport>
+        <Sliders
+          sliders={props.sliders}
+          settings={link.set}
+          numbers={props.description.numbers}
+          onChange={changeSettings}
+        />
+        {props.children}
+      </section>
       {showsTruth && (
         <section class="truth">
           <h2>What really happens</h2>
@@ -215,18 +233,6 @@ function Player(props: PlayerProps) {
         />
       </section>
       <section class="panel">
-        <Transport clock={clock}>
-          <label class="switch">
-            <input type="checkbox" checked={showsTruth} onChange={() => setShowsTruth(!showsTruth)} />
-            Show the truth
-          </label>
-        </Transport>
-        <Sliders
-          sliders={props.sliders}
-          settings={link.set}
-          numbers={props.description.numbers}
-          onChange={changeSettings}
-        />
         {showsTruth && isPhone && faultButtons}
         {showsTruth && (
           <p class={`score ${isFresh ? "fresh" : "outdated"}`} role="status">

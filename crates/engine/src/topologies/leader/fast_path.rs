@@ -30,7 +30,7 @@ impl Shortcuts for Leader {
 
         // The earliest timeout that expires unless the next heartbeat or its reply arrives.
         let mut first_deadline = Time::NEVER;
-        let mut living = 1; // The leader itself.
+        let mut live = 1; // The leader itself.
         for node in others(view.cluster, view.me) {
             receivers.push(node);
             let Some(follower) = (view.state_if_up)(node) else { continue };
@@ -40,14 +40,14 @@ impl Shortcuts for Leader {
                 return None;
             }
 
-            living += 1;
+            live += 1;
             first_deadline = first_deadline.min(follower.election_deadline);
             if self.check_quorum {
                 let reply_deadline = leader.last_replies[node.index()] + self.election_timeout.min;
                 first_deadline = first_deadline.min(reply_deadline);
             }
         }
-        if living < majority(view.cluster) {
+        if live < majority(view.cluster) {
             return None;
         }
 

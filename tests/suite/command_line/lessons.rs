@@ -1,0 +1,124 @@
+//! A lesson shows its contrast, and a sweep shows what was asked.
+
+use std::fs;
+
+use crate::csv_table::CsvTable;
+use crate::program::{ProgramOutput, hbsim, hbsim_with_input, scratch, utf8};
+
+fn run(command: &str) -> ProgramOutput {
+    let output = hbsim(&Vec::from_iter(command.split(' ').chain(["--replications=4"])));
+    assert_eq!(output.code, Some(0), "{command}: {}", output.stderr);
+    output
+}
+
+fn csv(command: &str) -> CsvTable {
+    CsvTable::parse(&run(&format!("{command} --format csv")).stdout)
+}
+
+#[test]
+fn a_lesson_shows_both_sides_without_any_option() {
+    // The last number is the row that has at least twice as much.
+    for (lesson, column, higher) in [
+        ("split-brain", "split_brain_s", 0),
+        ("fencing", "conflicting_writes", 1),
+        ("three-channels", "false_positives", 1),
+        ("tcp", "false_positives", 1),
+        ("adaptive", "detection_s_mean", 0),
+        ("memcache-pool", "false_positives", 1),
+        ("peers", "messages_per_s", 1),
+        ("github-2018", "conflicting_writes", 0),
+    ] {
+        let table = csv(&format!("run {lesson}"));
+        let values = Vec::from_iter(table.rows().map(|row| row.number(column).expect(column)));
+        assert!(values[higher] > 2.0 * values[1 - higher], "{lesson}: {values:?}");
+    }
+}
+
+#[test]
+fn only_an_unchanged_lesson_says_what_to_notice() {
+    for (command, teaches) in [
+        ("run gc-pauses", true),
+        ("run split-brain --seed 7", true),
+        ("run gc-pauses --set timeout=9s", false),
+        ("sweep split-brain --sweep timeout=3s,4s", false),
+    ] {
+        let text = run(command).stdout;
+        assert_eq!([text.contains("Notice: "), text.contains("Try: ")], [teaches; 2], "{text}");
+    }
+}
+
+#[test]
+fn a_key_of_the_cases_replaces_them_and_any_other_key_applies_to_all() {
+    for (command, rows) in [
+        ("run split-brain --set quorum=2", 1),
+        ("run split-brain --set sweep={}", 1),
+        ("run split-brain --set timeout=5s", 2),
+        ("sweep split-brain --sweep quorum=1,2,3", 3),
+        ("sweep split-brain --sweep timeout=3s,4s,5s", 6),
+    ] {
+        assert_eq!(csv(command).rows().len(), rows, "{command}");
+    }
+}
+
+#[test]
+fn a_command_for_one_scenario_takes_the_first_case_and_says_so() {
+    for command in ["why", "explain", "tune"] {
+        let output = hbsim(&[command, "split-brain"]);
+        assert_eq!(output.code, Some(0), "{}", output.stderr);
+        assert!((output.stdout + &output.stderr).contains("\"no quorum\""), "{command}");
+    }
+}
+
+#[test]
+fn a_run_fails_if_any_case_misses_a_goal() {
+    for (limit, code) in [(1, 1), (1_000_000, 0)] {
+        let goal = format!("expect=[{{metric='false_downtime_s',below={limit}}}]");
+        assert_eq!(hbsim(&["run", "split-brain", "--set", &goal]).code, Some(code), "{limit}");
+    }
+}
+
+#[test]
+fn the_csv_of_a_sweep_has_the_main_cause() {
+    assert_eq!(csv("sweep gc-pauses --sweep timeout=2s,1m").column("main_cause"), ["pauses", ""]);
+}
+
+#[test]
+fn the_main_chart_follows_what_was_swept() {
+    let file = scratch("main-chart").join("chart.svg");
+    for (sweep, chart) in [
+        ("gc-pauses --sweep timeout=2s,4s", "trade-off"),
+        ("gc-pauses --sweep interval=500ms,1s", "trade-off"),
+        ("gc-pauses --sweep loss=0,0.1 --sweep timeout=2s,4s", "trade-off"),
+        ("gc-pauses --sweep loss=0,0.1", "false-positives"),
+        ("gc-pauses --sweep nodes=10,20", "false-positives"),
+        ("split-brain --sweep quorum=1,3", "harm"),
+    ] {
+        let [main, named] = [vec![], vec!["--chart", chart]].map(|choice| {
+            let start = vec!["sweep", "--replications=4", "--report", utf8(&file)];
+            let output = hbsim(&[start, sweep.split(' ').collect(), choice].concat());
+            assert!(output.stderr.contains("wrote "), "{}", output.stderr);
+            fs::read_to_string(&file).expect("a chart")
+        });
+        assert!(main == named, "{sweep}");
+    }
+}
+
+#[test]
+fn an_exercise_is_not_solved_by_making_it_easier() {
+    const REFUSAL: &str = "This does not solve the exercise";
+    for (exercise, option, is_allowed) in [
+        ("1-packet-loss", "--set=loss=0", false),
+        ("1-packet-loss", "--set=faults=[]", false),
+        ("1-packet-loss", "--in=quiet", false),
+        ("3-flapping", "--replications=3", false),
+        ("1-packet-loss", "--set=misses=5", true),
+        ("1-packet-loss", "--seed=7", true),
+    ] {
+        let output = hbsim(&["run", exercise, option]);
+        assert_eq!(output.code, Some(1), "{option}: {}", output.stderr);
+        assert_eq!(output.stdout.contains(REFUSAL), !is_allowed, "{option}: {}", output.stdout);
+    }
+
+    let edited = hbsim(&["show", "1-packet-loss"]).stdout.replace("loss = 0.1", "loss = 0.0");
+    assert!(hbsim_with_input(&edited, &["run", "-"]).stdout.contains(REFUSAL));
+}
