@@ -2,9 +2,7 @@
 //!
 //! It allows one more second after each heartbeat that was late.
 
-use hbsim::{
-    Detector, Error, HeartbeatArrival, Metric, ScenarioInput, Session, Simulation, Span, Time,
-};
+use hbsim_sim::{Detector, Error, HeartbeatArrival, Metric, Scenario, Span, Time};
 
 const SCENARIO: &str = r#"
     duration = "1h"
@@ -53,14 +51,12 @@ impl Detector for GrowingTimeout {
 
 #[expect(clippy::print_stdout, reason = "an example prints its results")]
 fn main() -> Result<(), Error> {
-    let scenario = ScenarioInput::new("example", SCENARIO);
-    let session = Session::new();
+    let scenario = Scenario::from_toml(SCENARIO)?;
     let detector = GrowingTimeout { timeout: Span::from_secs(3), growth: Span::from_secs(1) };
-    for (name, summary) in [
-        ("fixed timeout", Simulation::new(&scenario).run(&session)?),
-        ("own detector", Simulation::new(&scenario).with_detector(&detector).run(&session)?),
-    ] {
-        let value = |metric| summary.estimate(metric).expect("the scenario has this metric").value;
+    for (name, estimates) in
+        [("fixed timeout", scenario.run()?), ("own detector", scenario.run_with(&detector)?)]
+    {
+        let value = |metric| estimates.value(metric).expect("the scenario has this metric");
         println!(
             "{name}: crashes are detected after {:.2} s, {:.1} wrong opinions per pair and day",
             value(Metric::DetectionMean),
@@ -72,14 +68,16 @@ fn main() -> Result<(), Error> {
 
 #[test]
 fn only_a_timeout_that_does_not_grow_gives_the_results_of_the_scenario() -> Result<(), Error> {
-    let scenario = ScenarioInput::new("example", SCENARIO);
-    let session = Session::new();
-    let fixed = Simulation::new(&scenario).run(&session)?;
+    let scenario = Scenario::from_toml(SCENARIO)?;
+    let fixed = scenario.run()?;
     for (growth, is_same) in [(0, true), (1, false)] {
         let detector =
             GrowingTimeout { timeout: Span::from_secs(3), growth: Span::from_secs(growth) };
-        let own = Simulation::new(&scenario).with_detector(&detector).run(&session)?;
-        assert_eq!(own.digest() == fixed.digest(), is_same);
+        let own = scenario.run_with(&detector)?;
+        assert_eq!(
+            Metric::ALL.iter().all(|metric| own.get(*metric) == fixed.get(*metric)),
+            is_same
+        );
     }
     Ok(())
 }

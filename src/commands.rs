@@ -51,7 +51,6 @@ pub use request::Request;
 pub(crate) use run::timeline;
 
 pub use session::{Protocols, Session};
-pub use simulation::Simulation;
 pub(crate) use so_far::AnswerSoFar;
 pub(crate) use trace::{TRACE_SIGNATURE, TraceRequest, TracedNodes, trace};
 pub use tune::{DetectionGoal, SurvivalGoal};

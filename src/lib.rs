@@ -70,11 +70,11 @@
 //! assert_eq!(&text[error.diagnostics()[0].range().unwrap()], "'many'");
 //! ```
 //!
-//! A [`Simulation`] gives an [`Estimate`] of each [`Metric`] instead of a report, and can try a
-//! [`Detector`] of your own. A [`Node`] is a whole protocol of your own, such as a real membership
-//! library.
+//! [`Session::simulate`] gives an [`Estimate`] of each [`Metric`] instead of a report. A [`Node`] is
+//! a whole protocol of your own, such as a real membership library.
 //!
-//! If you only need numbers, [`hbsim_sim`] is the simulator without answers and charts.
+//! If you only need numbers, or want to try a detector of your own, use [`hbsim_sim`]. That is the
+//! simulator without answers and charts.
 //!
 //! The default feature `cli` builds the command line. Without it, the library needs fewer crates.
 //! To change hbsim itself, start with `docs/internals/architecture.md`.
@@ -104,12 +104,12 @@ pub use hbsim_base::units::{Span, Time};
 pub use hbsim_report::chart::Chart;
 pub use hbsim_report::{Remark, Report};
 pub use hbsim_sim::model::{ElectionRole, Opinion, Random};
-pub use hbsim_sim::own::{Detection, Detector, HeartbeatArrival, Host, MissedReply, Node};
+pub use hbsim_sim::own::{Detection, Host, Node};
 pub use hbsim_sim::results::Metric;
 pub use hbsim_sim::runner::Progress;
 
 pub use crate::answers::Summary;
 pub use crate::commands::{
     ConditionsInput, DetectionGoal, FirstFailure, Protocols, Request, ScenarioInput, Session,
-    Simulation, SurvivalGoal,
+    SurvivalGoal,
 };

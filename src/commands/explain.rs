@@ -17,6 +17,6 @@ pub(super) fn explain(
         return Err(error);
     }
 
-    let records = if simulate { Some(simulate_all(&scenario, None, session)?) } else { None };
+    let records = if simulate { Some(simulate_all(&scenario, session)?) } else { None };
     Ok(Report { warnings: scenario.warnings(), ..theory_report(&scenario, records.as_deref()) })
 }

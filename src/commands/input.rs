@@ -2,13 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use hbsim_base::config::{
-    Assignment, Document, InputFile, InputFiles, Value, ValueKind, closest_match, parse_path,
-};
-use hbsim_base::error::{Error, SourceLocation, printable};
+use hbsim_base::config::{Assignment, Document, InputFile, InputFiles, ValueKind, closest_match};
+use hbsim_base::error::{Error, printable};
 use hbsim_sim::scenario::{
     Conditions, NODES_KEY, Scenario, TriedKinds, change_kinds, full_path, remove_empty_tables,
-    set_key, use_conditions_file,
+    set_from_argument, use_conditions_file,
 };
 use hbsim_sim::sweep::{Sweep, has_only_cases, replace_cases_that_set, take_first_case};
 use serde::{Deserialize, Serialize};
@@ -123,9 +121,7 @@ impl ScenarioInput {
 
         for change in &self.set {
             let source = format!("--set {change}");
-            let path = full_path(&document, &change.key)
-                .map_err(|reason| Error::in_argument(&source, reason))?;
-            set_from_argument(&mut document, &source, &path, &change.value)?;
+            set_from_argument(&mut document, &source, &change.key, &change.value)?;
         }
         for (option, path, number) in [
             ("--seed", "seed", self.seed),
@@ -203,19 +199,6 @@ impl ScenarioInput {
         let is_minor = |set: &Assignment| ["name", "seed", "replications"].contains(&&*set.key);
         self.conditions.is_some() || self.nodes.is_some() || !self.set.iter().all(is_minor)
     }
-}
-
-/// Sets the value at `path`, as the argument `source` asks.
-fn set_from_argument(
-    document: &mut Document,
-    source: &str,
-    path: &str,
-    text: &str,
-) -> Result<(), Error> {
-    let origin = SourceLocation::Argument(source.into());
-    Value::from_argument(text, &origin)
-        .and_then(|value| set_key(document, &parse_path(path)?, value, &origin))
-        .map_err(|reason| Error::in_argument(source, reason))
 }
 
 /// One error for a file that seems to configure a real system. As a scenario, it would have an

@@ -8,11 +8,10 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use hbsim_base::config::AddedKind;
-use hbsim_base::error::{Error, ErrorKind};
+use hbsim_base::error::Error;
 use hbsim_report::Report;
-use hbsim_sim::model::{Own, TopologyConfig};
-use hbsim_sim::own::Node;
-use hbsim_sim::runner::{Plan, Progress, ProgressCallback, RunControl, available_memory};
+use hbsim_sim::own::{Node, add_kind, kind_of};
+use hbsim_sim::runner::{Plan, Progress, ProgressCallback, Resources, RunControl};
 use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -85,21 +84,13 @@ impl Session {
     where
         N::Settings: Default + Serialize + DeserializeOwned,
     {
-        let kind = AddedKind::new(name, version, &N::Settings::default(), |values| {
-            let settings = values.try_into().map_err(|error| error.message().to_owned())?;
-            Ok(Own::protocol_of::<N>(settings))
-        });
+        let kind = kind_of::<N>(name, version);
         self.with_kind(kind).unwrap_or_else(|reason| panic!("{reason}"))
     }
 
     /// Adds a kind of topology, unless its name is taken.
     pub(crate) fn with_kind(mut self, kind: AddedKind) -> Result<Session, String> {
-        let Protocols(added) = &mut self.protocols;
-        let name = kind.name;
-        if TopologyConfig::KINDS.contains(&name) || added.iter().any(|kind| kind.name == name) {
-            return Err(format!("there is already a topology {name}; choose another name"));
-        }
-        added.push(kind);
+        add_kind(&mut self.protocols.0, kind)?;
         Ok(self)
     }
 
@@ -153,44 +144,9 @@ impl Session {
         self.admit(&plan, keeps_runs)
     }
 
-    /// Refuses a plan that needs too much time or memory, or else returns its number of threads.
-    /// `keeps_runs` says whether all finished runs stay in memory.
+    /// See [`Resources::admit`].
     pub(super) fn admit(&self, plan: &Plan, keeps_runs: bool) -> Result<usize, Error> {
-        // A cell is one setting, and a group has the cells that are simulated together. A group
-        // has no runs if its messages are too large. That is only an error if no group is left.
-        let groups_with_runs = || (0..plan.groups()).filter(|group| plan.replications(*group) > 0);
-        if plan.cells() > 0 && groups_with_runs().next().is_none() {
-            return Err(plan.scenario(0)?.too_large_message().expect("it has no runs"));
-        }
-
-        let memory = self.memory.map_or_else(available_memory, |bytes| bytes as f64);
-        let runs =
-            groups_with_runs().map(|group| plan.replications(group)).fold(0, u32::saturating_add);
-        let kept_runs = if keeps_runs { runs } else { 0 };
-        let fit_in_memory = groups_with_runs()
-            .map(|group| plan.cost(group).max_parallel_runs(kept_runs, memory))
-            .min()
-            .unwrap_or(1);
-        let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let threads =
-            self.threads.unwrap_or(cores.min(fit_in_memory)).clamp(1, runs.max(1) as usize);
-
-        for group in groups_with_runs() {
-            let cost = plan.cost(group);
-            let name =
-                || plan.scenario(plan.cells_in_group(group)[0]).map(|scenario| scenario.name);
-            if let Some(reason) = cost.too_many_messages() {
-                return Err(Error::invalid(format!("{}: {reason}", name()?)));
-            }
-            if let Some(reason) = cost.too_much_memory(kept_runs, threads, memory) {
-                // Unless the user has set the limit, it is one of the system and not a mistake in
-                // the input.
-                let kind =
-                    if self.memory.is_some() { ErrorKind::InvalidInput } else { ErrorKind::System };
-                return Err(Error::new(kind, format!("{}: {reason}", name()?)));
-            }
-        }
-        Ok(threads)
+        Resources { threads: self.threads, memory: self.memory }.admit(plan, keeps_runs)
     }
 }
 

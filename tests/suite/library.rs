@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
-use hbsim::{Error, ErrorKind, Report, ScenarioInput, Session, Simulation, Summary};
+use hbsim::{Error, ErrorKind, Report, ScenarioInput, Session, Summary};
 use hbsim_test_support::project;
 use serde_json::{Value, json};
 
@@ -21,7 +21,7 @@ pub(crate) fn summary_with(mut scenario: ScenarioInput, changes: &[impl AsRef<st
         let (key, value) = change.as_ref().split_once('=').expect("a key and a value");
         scenario = scenario.set(key, value);
     }
-    Simulation::new(&scenario).run(&Session::new()).expect("it is small")
+    Session::new().simulate(&scenario).expect("it is small")
 }
 
 fn input(text: &str) -> Value {

@@ -6,9 +6,7 @@ mod protocols;
 
 use std::fs;
 
-use hbsim::{
-    Assignment, Error, Metric, Report, Request, ScenarioInput, Session, Simulation, Summary,
-};
+use hbsim::{Assignment, Error, Metric, Report, Request, ScenarioInput, Session, Summary};
 use hbsim_test_support::generated::Generated;
 use hbsim_test_support::project;
 use serde_json::json;
@@ -38,7 +36,7 @@ fn small(changes: &[&str]) -> ScenarioInput {
 }
 
 fn summary(scenario: &ScenarioInput, session: &Session) -> Summary {
-    Simulation::new(scenario).run(session).unwrap_or_else(|error| panic!("{error}"))
+    session.simulate(scenario).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// The answer to a command with further fields of its request.
@@ -118,7 +116,7 @@ fn protocols_run_in_generated_worlds() {
             let scenario = ScenarioInput::new("generated.toml", &text).set("topology", kind);
             let scenario = ScenarioInput { folder: Some(project().to_owned()), ..scenario };
 
-            match Simulation::new(&scenario).run(&session()) {
+            match session().simulate(&scenario) {
                 Ok(_) => simulated += 1,
                 // Its faults can name nodes that the protocol does not have, such as a leader.
                 Err(error) => assert!(!error.to_string().contains("has failed"), "{seed}: {error}"),
@@ -328,7 +326,7 @@ fn mistakes_in_its_code_are_named_with_the_seed_the_node_and_the_time() {
             ["topology=faulty", &format!("mistake={mistake}"), "network={latency='0s'}", "seed=7"];
         let scenario = small(&changes);
 
-        let error = Simulation::new(&scenario).run(&session().threads(1)).expect_err(mistake);
+        let error = session().threads(1).simulate(&scenario).expect_err(mistake);
 
         let start = "the protocol faulty has failed on n3 at 20s, in run 0 with seed 7: ";
         assert!(error.to_string().starts_with(&format!("{start}{text}")), "{error}");

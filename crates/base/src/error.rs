@@ -57,11 +57,13 @@ impl Error {
     }
 
     /// The keys that do not fit the rest of their scenario.
+    #[doc(hidden)]
     pub fn misfits(&self) -> impl Iterator<Item = &Misfit> {
         self.diagnostics.iter().filter_map(|diagnostic| diagnostic.misfit.as_ref())
     }
 
     /// The same error with only the diagnostics about the misfit at this path.
+    #[doc(hidden)]
     pub fn about_key(&self, path: &str) -> Error {
         let mut error = self.clone();
         error.diagnostics.retain(|diagnostic| {
@@ -92,6 +94,7 @@ impl Error {
     }
 
     /// All errors of the document `name`.
+    #[doc(hidden)]
     pub fn in_document(name: &str, diagnostics: Vec<Diagnostic>) -> Error {
         Error {
             kind: ErrorKind::InvalidInput,
@@ -102,6 +105,7 @@ impl Error {
     }
 
     /// An error in an option such as `--set a=1`.
+    #[doc(hidden)]
     pub fn in_argument(argument: &str, reason: impl Into<String>) -> Error {
         let mut error = Error::invalid(reason);
         error.diagnostics[0].location = SourceLocation::Argument(argument.into());

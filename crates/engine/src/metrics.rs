@@ -29,6 +29,7 @@ pub struct Estimates(Vec<Option<Estimate>>);
 
 impl Estimates {
     /// Estimates all metrics.
+    #[doc(hidden)]
     pub fn of(records: &[RunRecord]) -> Estimates {
         let detection_times =
             DetectedBy::ALL.map(|observers| PooledSamples::new(observers.samples(records)));
@@ -45,6 +46,7 @@ impl Estimates {
     }
 
     /// The values of some metrics in one run. That is far faster than estimating all intervals.
+    #[doc(hidden)]
     pub fn values_in(run: &RunRecord, metrics: &[Metric]) -> Vec<Option<f64>> {
         let runs = std::slice::from_ref(run);
         let times = DetectedBy::ALL.map(|observers| PooledSamples::new(observers.samples(runs)));
@@ -73,6 +75,7 @@ impl Estimates {
     /// A count or a sum. It is zero for events that cannot happen, such as elections without a
     /// leader. No other kind of metric may be read in this way, because a missing mean or rate is
     /// not zero.
+    #[doc(hidden)]
     pub fn total(&self, metric: Metric) -> f64 {
         assert!(metric.formula().is_total(), "{metric:?} is no total");
         self.value(metric).unwrap_or(0.0)

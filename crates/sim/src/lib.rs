@@ -1,10 +1,12 @@
-//! Simulates heartbeats and failure detection: a scenario in TOML goes in, and numbers and events
-//! come out. The crate `hbsim` adds sentences, charts, advice and the command line.
+//! Simulates heartbeats and failure detection: a scenario in TOML goes in, and numbers come out.
+//! The crate `hbsim` adds sentences, charts, advice and the command line.
+//!
+//! # Read and run
 //!
 //! Here, 50 nodes send a heartbeat to a monitor every second, and one of them crashes:
 //!
 //! ```
-//! use hbsim_sim::{Metric, Scenario, simulate};
+//! use hbsim_sim::{Metric, Scenario};
 //!
 //! let scenario = Scenario::from_toml(
 //!     r#"
@@ -17,7 +19,7 @@
 //!     "#,
 //! )?;
 //!
-//! let estimates = simulate(&scenario)?;
+//! let estimates = scenario.run()?;
 //!
 //! let seconds = estimates.get(Metric::DetectionMean).expect("a node has crashed");
 //! assert!((2.0..3.0).contains(&seconds.value));
@@ -26,50 +28,173 @@
 //! # Ok::<(), hbsim_sim::Error>(())
 //! ```
 //!
-//! [`Metric`] lists all that is measured, such as false positives and messages.
+//! [`Metric`] lists all that is measured, such as false positives and messages. Each [`Estimate`] has
+//! its 95 % confidence interval. The topologies are `centralized`, `pull`, `peers`, `pairs`, `gossip`,
+//! `swim`, `hierarchical`, `leader` and `lease`. `docs/reference/scenario.md` in the repository has
+//! all keys.
 //!
-//! - [`scenario`] reads and checks a file, and [`sweep`] varies it. Neither simulates, so both are
-//!   quick.
-//! - [`single_run`] is the only module that starts the engine, and [`cost`] estimates what that
-//!   will take.
-//! - [`runner`] simulates many runs on several cores, and can continue after an interruption.
-//! - [`results`] and [`events`] are what comes out. [`run_files`] and [`trace`] write them for
-//!   other programs.
-//! - [`theory`] has formulas, which explain results and check the engine.
+//! # Change
+//!
+//! [`Scenario::with`] returns a changed copy, or an [`Error`] that says what to write instead.
+//!
+//! ```
+//! # let scenario = hbsim_sim::Scenario::from_toml("duration = '2m'\ncluster.nodes = 20\n\
+//! #     topology.kind = 'centralized'\ndetector = { kind = 'timeout', timeout = '3s' }\n\
+//! #     faults = [{ kind = 'crash', nodes = 'n7', at = '1m' }]")?;
+//! let lossy = scenario.with("loss", 0.1)?.with("interval", "500ms")?;
+//!
+//! // The run lasts only two minutes.
+//! assert!(lossy.with("warmup", "500s").is_err());
+//! # Ok::<(), hbsim_sim::Error>(())
+//! ```
+//!
+//! # Sweep
+//!
+//! ```
+//! # use hbsim_sim::Metric;
+//! # let scenario = hbsim_sim::Scenario::from_toml("duration = '2m'\ncluster.nodes = 20\n\
+//! #     topology.kind = 'centralized'\ndetector = { kind = 'timeout', timeout = '3s' }\n\
+//! #     faults = [{ kind = 'crash', nodes = 'n7', at = '1m' }]")?;
+//! for row in scenario.sweep(&[("loss", "0,0.1"), ("interval", "500ms,1s")])? {
+//!     let count = row.estimates?.value(Metric::FalsePositivesPerRun).expect("they are counted");
+//!     println!("{}: {count} false positives per run", row.values.join(", "));
+//! }
+//! # Ok::<(), hbsim_sim::Error>(())
+//! ```
+//!
+//! # Your own detector
+//!
+//! A [`Detector`] decides until when a silent node is trusted. This one is a plain timeout:
+//!
+//! ```
+//! use hbsim_sim::{Detector, HeartbeatArrival, Metric, Span, Time};
+//!
+//! #[derive(Clone)]
+//! struct Timeout(Span);
+//!
+//! impl Detector for Timeout {
+//!     /// What an observer remembers of each node: here, its last heartbeat.
+//!     type History = Time;
+//!
+//!     fn start(&self, now: Time) -> Time {
+//!         now
+//!     }
+//!
+//!     fn heartbeat_received(&self, last: &mut Time, heartbeat: HeartbeatArrival) {
+//!         *last = heartbeat.arrived;
+//!     }
+//!
+//!     fn deadline(&self, last: &Time) -> Time {
+//!         *last + self.0
+//!     }
+//!
+//!     fn silent_since(&self, last: &Time) -> Time {
+//!         *last
+//!     }
+//! }
+//!
+//! # let scenario = hbsim_sim::Scenario::from_toml("duration = '2m'\ncluster.nodes = 20\n\
+//! #     topology.kind = 'centralized'\ndetector = { kind = 'timeout', timeout = '3s' }\n\
+//! #     faults = [{ kind = 'crash', nodes = 'n7', at = '1m' }]")?;
+//! let estimates = scenario.run_with(&Timeout(Span::from_secs(10)))?;
+//! assert!(estimates.value(Metric::DetectionMean) > Some(9.0));
+//! # Ok::<(), hbsim_sim::Error>(())
+//! ```
+//!
+//! # Your own protocol
+//!
+//! A [`Node`] decides who sends what to whom, through its [`Host`]. Here, each node sends heartbeats
+//! to the next one in a ring. Its settings need the crate `serde`.
+//!
+//! ```
+//! use hbsim_sim::{Detection, Host, Metric, Node, Span};
+//!
+//! #[derive(Clone, serde::Serialize, serde::Deserialize)]
+//! struct Ring {
+//!     interval: Span,
+//! }
+//!
+//! impl Default for Ring {
+//!     fn default() -> Ring {
+//!         Ring { interval: Span::from_secs(1) }
+//!     }
+//! }
+//!
+//! impl Node for Ring {
+//!     type Settings = Ring;
+//!     type Timer = ();
+//!
+//!     fn detection(_settings: &Ring, _nodes: u32) -> Detection {
+//!         Detection::ByPeers(1)
+//!     }
+//!
+//!     fn start(settings: &Ring, host: &mut Host<Ring>) -> Ring {
+//!         host.watch((host.me() + host.nodes() - 1) % host.nodes());
+//!         host.set_timer(settings.interval, ());
+//!         settings.clone()
+//!     }
+//!
+//!     fn on_timer(&mut self, host: &mut Host<Ring>, _timer: ()) {
+//!         host.send((host.me() + 1) % host.nodes(), b"alive");
+//!         host.set_timer(self.interval, ());
+//!     }
+//!
+//!     fn on_packet(&mut self, host: &mut Host<Ring>, from: u32, _packet: &[u8]) {
+//!         host.heartbeat(from);
+//!     }
+//! }
+//!
+//! # let scenario = hbsim_sim::Scenario::from_toml("duration = '2m'\ncluster.nodes = 20\n\
+//! #     topology.kind = 'centralized'\ndetector = { kind = 'timeout', timeout = '3s' }\n\
+//! #     faults = [{ kind = 'crash', nodes = 'n7', at = '1m' }]")?;
+//! let ring = scenario.with_protocol::<Ring>("ring")?.with("interval", "500ms")?;
+//! assert_eq!(ring.run()?.value(Metric::Undetected), Some(0.0));
+//! # Ok::<(), hbsim_sim::Error>(())
+//! ```
 
+mod entrance;
+
+// These modules are for the program `hbsim`. They trust their callers, and change with any version.
+// `docs/internals/architecture.md` says what each does.
+#[doc(hidden)]
 pub mod cell;
+#[doc(hidden)]
 pub mod cost;
+#[doc(hidden)]
 pub mod events;
+#[doc(hidden)]
 pub mod model;
+#[doc(hidden)]
 pub mod own;
+#[doc(hidden)]
 pub mod repeatability;
+#[doc(hidden)]
 pub mod results;
+#[doc(hidden)]
 pub mod run_files;
+#[doc(hidden)]
 pub mod runner;
+#[doc(hidden)]
 pub mod scenario;
+#[doc(hidden)]
 pub mod short_runs;
+#[doc(hidden)]
 pub mod single_run;
+#[doc(hidden)]
 pub mod sweep;
+#[doc(hidden)]
 pub mod theory;
+#[doc(hidden)]
 pub mod trace;
 
-pub use hbsim_base::error::Error;
+pub use entrance::{Scenario, SweepRow};
+pub use hbsim_base::error::{Error, ErrorKind};
 pub use hbsim_base::statistics::{Estimate, Interval};
 pub use hbsim_base::units::{Span, Time};
+#[doc(hidden)]
 pub use hbsim_engine::ENGINE_REVISION;
-
-use cell::CellResult;
-pub use results::{Estimates, Metric};
-use runner::{Journal, Plan, RunControl, Runner};
-pub use scenario::Scenario;
-
-/// Simulates all runs of a scenario on this thread, and estimates each metric with its 95 %
-/// interval. The numbers are those of `hbsim run`.
-pub fn simulate(scenario: &Scenario) -> Result<Estimates, Error> {
-    let plan = Plan::of_scenarios(vec![scenario.clone()]);
-    let mut journal = Journal::in_memory();
-    Runner::new(&plan).run(&mut journal, &RunControl::default(), &mut [])?;
-
-    let result = CellResult::read(&plan, 0, &mut journal)?;
-    Ok(Estimates::of(&result.records))
-}
+pub use hbsim_engine::metrics::{Estimates, Metric};
+pub use hbsim_engine::protocol::{
+    Detector, ElectionRole, HeartbeatArrival, MissedReply, Opinion, Random,
+};
+pub use hbsim_engine::topologies::own::{Detection, Host, Node};

@@ -6,6 +6,7 @@ mod journal;
 mod memory;
 mod plan;
 mod plausibility;
+mod resources;
 mod shard;
 
 pub use hbsim_engine::control::{Progress, ProgressCallback, RunControl};
@@ -17,4 +18,5 @@ pub use memory::{available_memory, free_address_space};
 pub(crate) use plan::WorkUnit;
 pub use plan::{Plan, Row};
 pub use plausibility::is_plausible;
+pub use resources::Resources;
 pub use shard::Shard;

@@ -71,7 +71,7 @@ pub(crate) use parameters::Rule;
 pub use parameters::{Parameter, ParameterRole, SeriesDirection};
 pub use samples::{RecordedHarm, SampledFault, Samples};
 pub use schema::{conditions_schema, scenario_schema};
-pub use short_names::{full_path, main_key, set_key};
+pub use short_names::{full_path, main_key, set_from_argument, set_key};
 pub(crate) use short_names::{path_of_word, with_kind};
 pub(crate) use steady_state::steady_heartbeats;
 pub use time_scale::{TimeScale, Timeout};

@@ -317,6 +317,7 @@ impl Metric {
     }
 
     /// How it is computed.
+    #[doc(hidden)]
     pub fn formula(self) -> MetricFormula {
         self.definition().formula
     }
@@ -328,17 +329,20 @@ impl Metric {
     }
 
     /// How much of it one random fault can cause at once, in the scenario of this run.
+    #[doc(hidden)]
     pub fn bursts_in(self, run: &RunRecord) -> Bursts {
         (self.definition().bursts)(&run.possible.bursts)
     }
 
     /// Whether it is a count or a rate of false positives.
+    #[doc(hidden)]
     pub fn counts_false_positives(self) -> bool {
         self.definition().counts_false_positives
     }
 
     /// Whether it describes what clients experience. These metrics must stand together in the list,
     /// from `Failovers` to `RejectedWrites`.
+    #[doc(hidden)]
     pub fn is_about_clients(self) -> bool {
         (Metric::Failovers as usize..=Metric::RejectedWrites as usize).contains(&(self as usize))
     }

@@ -10,8 +10,8 @@
 //! | `pause.for`     | a crash, then a pause  | `faults.1.for`        |
 //! | `pause.for`     | two pauses with `for`  | an error: ambiguous   |
 
-use hbsim_base::config::{Document, Value, ValueKind};
-use hbsim_base::error::{SourceLocation, printable};
+use hbsim_base::config::{Document, Value, ValueKind, parse_path};
+use hbsim_base::error::{Error, SourceLocation, printable};
 
 use super::cluster_size::{NODES_KEY, set_cluster_size};
 use super::keys::ALL_KEYS;
@@ -44,6 +44,20 @@ pub(crate) fn path_of_word(mut steps: Vec<String>) -> Vec<String> {
         steps.push("kind".to_owned());
     }
     steps
+}
+
+/// Does what `--set KEY=TEXT` does. An error names `source` as its place.
+pub fn set_from_argument(
+    document: &mut Document,
+    source: &str,
+    key: &str,
+    text: &str,
+) -> Result<(), Error> {
+    let to_error = |reason| Error::in_argument(source, reason);
+    let origin = SourceLocation::Argument(source.into());
+    let steps = full_path(document, key).and_then(|path| parse_path(&path)).map_err(to_error)?;
+    let value = Value::from_argument(text, &origin).map_err(to_error)?;
+    set_key(document, &steps, value, &origin).map_err(to_error)
 }
 
 /// Sets a value for an option or a sweep, which is at `origin`.

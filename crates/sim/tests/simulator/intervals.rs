@@ -8,7 +8,6 @@ use hbsim_engine::control::RunControl;
 use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
 use hbsim_engine::simulation::RunDetails;
 use hbsim_sim::scenario::Scenario;
-use hbsim_sim::simulate;
 use hbsim_sim::single_run::run_together;
 use hbsim_test_support::runs::all_runs;
 
@@ -29,6 +28,10 @@ fn pauses_of(nodes: &str) -> String {
         "faults = [{{ kind = 'pause', nodes = '{nodes}', mtbf = '1m', \
          for = {{ kind = 'log-normal', median = '1s', p99 = '12s' }} }}]"
     )
+}
+
+fn simulate(settings: &Scenario) -> Result<Estimates, hbsim_sim::Error> {
+    hbsim_sim::Scenario::from_toml(&settings.to_resolved_toml()?)?.run()
 }
 
 fn scenario(topology: &str, world: &str) -> Scenario {

@@ -3,6 +3,7 @@
 mod causes;
 mod clients;
 mod deployments;
+mod entrance;
 mod fast_path;
 mod fault_plans;
 mod generated;

@@ -3,14 +3,15 @@
 use hbsim_base::units::Time;
 use hbsim_engine::event_log::{ActiveFault, Event, TimedEvent};
 use hbsim_engine::protocol::{ElectionRole, FaultEffect, NodeId};
-use hbsim_sim::{Metric, Scenario, simulate};
+use hbsim_sim::Metric;
+use hbsim_sim::scenario::Scenario;
 use hbsim_test_support::generated::{Generated, for_each_scenario};
 
 use super::judge::{traced_run, with_overlapping_faults};
 
 fn value(metric: Metric, scenario: &str) -> f64 {
-    let scenario = Scenario::from_toml(scenario).expect("it is valid");
-    simulate(&scenario).expect("it runs").value(metric).expect("it has this metric")
+    let scenario = hbsim_sim::Scenario::from_toml(scenario).expect("it is valid");
+    scenario.run().expect("it runs").value(metric).expect("it has this metric")
 }
 
 /// The generator takes its ten topologies in turn, and `leader` is the ninth.
