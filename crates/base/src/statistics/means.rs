@@ -21,8 +21,8 @@ pub fn mean(values: &[f64]) -> Option<Estimate> {
 /// The ratio `Σx / Σn` over runs `(x, n)`, and its 95 % Student interval with `R - 1` degrees of
 /// freedom.
 ///
-/// Unlike a mean of ratios, it gives each unit of `n` the same weight. Runs with `n = 0` count as
-/// runs. `None` if `Σn` is 0.
+/// Unlike a mean of ratios, it gives each unit of `n` the same weight. A run `(0, 0)` says
+/// nothing about the ratio, so it does not count among the `R` runs. `None` if `Σn` is 0.
 ///
 /// A ratio of exactly 0 or 1 has an interval of zero width, which is misleading. Use
 /// [`rate`](super::rate()) for rare events.
@@ -32,8 +32,9 @@ pub fn ratio(pairs: &[(f64, f64)]) -> Option<Estimate> {
         return None;
     }
     let value = sum(pairs.iter().map(|&(x, _)| x)) / units;
-    let variance = ratio_variance(pairs, value);
-    Some(Estimate { value, interval: student_interval(value, variance, pairs.len()) })
+    let informative = Vec::from_iter(pairs.iter().copied().filter(|&pair| pair != (0.0, 0.0)));
+    let variance = ratio_variance(&informative, value);
+    Some(Estimate { value, interval: student_interval(value, variance, informative.len()) })
 }
 
 /// The linearised variance of a ratio estimate, `1/(R(R-1)) Σ(x - r n)²` divided by the square of
@@ -110,9 +111,8 @@ mod tests {
 
     #[test]
     fn ratios() {
-        // Residuals of (1, 2), (4, 4), (0, 0) around 5/6: -2/3, 2/3, 0;
-        // variance (8/9) / 6 / 4 = 1/27.
-        let half = 4.302_652_729_749_46 / 27.0_f64.sqrt();
+        // Residuals of (1, 2) and (4, 4) around 5/6: -2/3 and 2/3; variance (8/9) / 2 / 9 = (2/9)².
+        let half = 12.706_204_736_174_7 * 2.0 / 9.0;
         let centre = 5.0 / 6.0;
         let table: [(&[(f64, f64)], _); 5] = [
             (&[], None),
@@ -126,6 +126,15 @@ mod tests {
         ];
         for (pairs, expected) in table {
             assert_estimate(ratio(pairs), expected);
+        }
+    }
+
+    #[test]
+    fn runs_without_events_do_not_narrow_the_interval_of_a_ratio() {
+        for values in [&[2.0][..], &[1.0, 3.0], &[1.0, 2.0, 6.0]] {
+            let mut runs = vec![(0.0, 0.0); 20];
+            runs.extend(values.iter().map(|&value| (value, 1.0)));
+            assert_eq!(ratio(&runs), mean(values));
         }
     }
 }
