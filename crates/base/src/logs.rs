@@ -60,9 +60,12 @@ pub struct Log<T> {
 }
 
 /// A ping or a pause.
-pub trait LogEntry {
+pub trait LogEntry: Sized {
     /// Where it starts.
     fn position(&mut self) -> &mut Position;
+
+    /// Adjusts logs that will follow each other in a loop, so that their seams invent no event.
+    fn prepare_seams(_parts: &mut [Log<Self>]) {}
 }
 
 /// Where an entry is in its log.
@@ -190,12 +193,13 @@ impl<T: LogEntry> Log<T> {
     /// Joins the logs of several files into one, in the order of their dates. Logs without dates
     /// come last. `None` if `parts` is empty.
     pub fn join(mut parts: Vec<Log<T>>) -> Option<Log<T>> {
-        if parts.len() < 2 {
-            return parts.pop();
-        }
         sort_by_number(&mut parts, |part| {
             part.period.map_or(f64::INFINITY, |period| period.from.unix)
         });
+        T::prepare_seams(&mut parts);
+        if parts.len() < 2 {
+            return parts.pop();
+        }
 
         // The joined log only has a period if all parts have one, and come from one machine.
         let mut period = None;

@@ -16,6 +16,7 @@
 //! Each line is offered to each `read_…` method, which ignores lines of other forms. At the end,
 //! overlapping pauses are merged. So these two lines give one pause of 47 ms, from 12.299 s on.
 
+use super::pauses::ASSUMED_GAP_SECONDS;
 use super::uptimes::Uptimes;
 use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number};
 use crate::config::FileError;
@@ -23,8 +24,6 @@ use crate::error::printable;
 use crate::units::numbers::sort_by_number;
 use crate::units::range::TimeRange;
 
-/// The time between two pauses, if the log has no times at all.
-const ASSUMED_GAP_SECONDS: f64 = 10.0;
 /// The process has restarted if its uptime falls by more than half, or by more than this: from
 /// 100 s to below 50 s, or from 10 000 s to below 9400 s.
 const RESTART_JUMP_SECONDS: f64 = 600.0;

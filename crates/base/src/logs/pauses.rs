@@ -6,6 +6,11 @@ use super::{
 use crate::config::FileError;
 use crate::units::numbers::{short_duration, sort_by_number};
 
+/// The time between two pauses, if the log does not show it.
+pub(super) const ASSUMED_GAP_SECONDS: f64 = 10.0;
+/// Between pauses that are closer than this, a process may not get to send a heartbeat.
+const TOUCHING_SECONDS: f64 = 0.01;
+
 /// A log of pauses. [`PauseLog::read`] refuses a file that has none.
 pub type PauseLog = Log<LoggedPause>;
 
@@ -23,6 +28,36 @@ pub struct LoggedPause {
 impl LogEntry for LoggedPause {
     fn position(&mut self) -> &mut Position {
         &mut self.start
+    }
+
+    /// Many logs only have lines for pauses, so they lack the time between the last pause of one
+    /// file and the first of the next. The mean time between pauses stands in for it.
+    fn prepare_seams(parts: &mut [PauseLog]) {
+        let mut running = 0.0;
+        let mut gaps = 0;
+        for part in parts.iter() {
+            running += part.duration - part.entries.iter().map(|pause| pause.length).sum::<f64>();
+            gaps += part.entries.len().saturating_sub(1);
+        }
+
+        for index in 0..parts.len() {
+            let next = &parts[(index + 1) % parts.len()];
+            let before_next = next.entries.first().map_or(next.duration, |pause| pause.start.at);
+            let part = &mut parts[index];
+            let end = part.entries.last().map_or(0.0, |pause| pause.start.at + pause.length);
+            if part.duration - end + before_next >= TOUCHING_SECONDS {
+                continue;
+            }
+
+            if running >= TOUCHING_SECONDS {
+                part.duration += running / gaps.max(1) as f64;
+            } else {
+                part.duration += ASSUMED_GAP_SECONDS;
+                part.notes.push(format!(
+                    "It shows no time between pauses: {ASSUMED_GAP_SECONDS} s are assumed."
+                ));
+            }
+        }
     }
 }
 

@@ -558,3 +558,20 @@ fn a_safepoint_without_a_time_is_the_pause_of_the_collection_before_it() {
     let log = PauseLog::read("old.log", text).expect("it has a pause");
     assert_eq!(Vec::from_iter(log.entries.iter().map(|pause| pause.length)), [5.001]);
 }
+
+#[test]
+fn pauses_at_the_ends_of_files_stay_apart() {
+    let file = |uptimes: &[u32]| {
+        let line = |uptime| format!("{uptime}.000: [Full GC 9M->1M(9M), 2.0 secs]\n");
+        PauseLog::read("log", &String::from_iter(uptimes.iter().map(line))).expect("it has pauses")
+    };
+    for (files, starts, duration) in [
+        (vec![file(&[100, 200, 300])], &[0.0, 100.0, 200.0][..], 300.0),
+        (vec![file(&[100, 200]), file(&[300])], &[0.0, 100.0, 200.0], 300.0),
+        (vec![file(&[100])], &[0.0], 12.0),
+    ] {
+        let log = Log::join(files).expect("a log");
+        assert_eq!(Vec::from_iter(log.entries.iter().map(|pause| pause.start.at)), starts);
+        assert_eq!(log.duration, duration);
+    }
+}
