@@ -24,7 +24,7 @@
 //! ```
 
 use super::losses::{Losses, one_way_loss};
-use super::{BaseConditions, Log, LogEvent, PauseLog, PingLog, ping_summary};
+use super::{BaseConditions, Log, LogEvent, PauseLog, Ping, PingLog, ping_summary};
 use crate::units::Span;
 use crate::units::numbers::{precise_number, short_duration, sort_by_number};
 
@@ -100,7 +100,7 @@ impl Measurements {
             event.start.at = time.unix - start;
             events.push(event);
         }
-        Some(Replay { name: self.files(), duration, events })
+        Some(Replay { name: self.files(), duration: duration + time_between_loops(pings), events })
     }
 
     /// The names of the logs.
@@ -206,7 +206,20 @@ fn interpret_pings(log: &PingLog) -> (UsualNetwork, Replay) {
         loss: one_way_loss(single_losses + 1, log.round_trips().count()),
         single_losses,
     };
-    (network, Replay::of(log, events))
+    let mut replay = Replay::of(log, events);
+    replay.duration += time_between_loops(log);
+    (network, replay)
+}
+
+/// The quiet time after each replay of a log. Without it, outages at both ends would become one.
+fn time_between_loops(log: &PingLog) -> f64 {
+    /// This lets a heartbeat through, but hardly makes the events of a long log rarer.
+    const RECOVERY_SECONDS: f64 = 60.0;
+
+    let is_outage = |pings: &[Ping; 2]| pings.iter().all(|ping| ping.round_trip.is_none());
+    let begins_in_outage = log.entries.first_chunk().is_some_and(is_outage);
+    let ends_in_outage = log.entries.last_chunk().is_some_and(is_outage);
+    if begins_in_outage && ends_in_outage { RECOVERY_SECONDS } else { 0.0 }
 }
 
 /// How many of the longest pauses are replayed.

@@ -1,5 +1,7 @@
 //! What is read from each format, and how it is interpreted.
 
+use std::ops::RangeInclusive;
+
 use super::losses::Losses;
 use super::*;
 
@@ -573,5 +575,27 @@ fn pauses_at_the_ends_of_files_stay_apart() {
         let log = Log::join(files).expect("a log");
         assert_eq!(Vec::from_iter(log.entries.iter().map(|pause| pause.start.at)), starts);
         assert_eq!(log.duration, duration);
+    }
+}
+
+/// The output of a command that sends a ping every second from `start` on.
+fn dated_command(host: &str, start: usize, sent: usize, answered: RangeInclusive<usize>) -> String {
+    let mut text = format!("PING {host} (192.0.2.1) 56(84) bytes of data.\n");
+    for number in answered.clone() {
+        text += &format!("[{}] {}", 1_715_930_000 + start + number, reply(number, 1));
+    }
+    text + &format!("{sent} packets transmitted, {} received\n", answered.count())
+}
+
+fn conditions_of_pings(text: &str) -> String {
+    let pings = Some(PingLog::read("log", text).expect("it can be read"));
+    Measurements { pings, pauses: None }.to_conditions(&BaseConditions::default())
+}
+
+#[test]
+fn outages_at_both_ends_of_a_log_stay_apart() {
+    for (answered, period) in [(4..=97, "2m 40s"), (1..=97, "1m 40s"), (4..=100, "1m 40s")] {
+        let conditions = conditions_of_pings(&dated_command("a", 0, 100, answered));
+        assert!(conditions.contains(&format!("period = \"{period}\"")), "{conditions}");
     }
 }
