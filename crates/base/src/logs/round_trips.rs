@@ -76,8 +76,8 @@ impl PingLog {
     /// machine may have been frozen, so 28 s are added to the interval of the ping before. A break
     /// of more than ten minutes is skipped instead, because somebody has probably stopped `ping`.
     ///
-    /// If the ping before the break was lost, the outage may have lasted throughout it. So the
-    /// whole break is added to that loss, even beyond ten minutes.
+    /// If an outage comes before the break, it may have lasted throughout. So the whole break is
+    /// added to its last ping, even beyond ten minutes.
     pub fn add_time_between(&mut self, is_boundary: fn(&Ping, &Ping) -> bool) {
         const LONGEST_FREEZE_SECONDS: f64 = 600.0;
         /// A break below this may only come from time stamps in whole seconds.
@@ -124,6 +124,9 @@ impl PingLog {
 
     /// The *break* at each boundary: how much more time has passed by the wall clock than the
     /// intervals of the pings account for. The key is the index of the ping before the boundary.
+    ///
+    /// A single loss is no outage: Ctrl-C causes one if a ping is on its way. So the break after it
+    /// belongs to the reply before it.
     fn breaks(&self, is_boundary: fn(&Ping, &Ping) -> bool) -> BTreeMap<usize, f64> {
         let mut breaks = BTreeMap::new();
         let mut last_dated = Position::default();
@@ -138,7 +141,11 @@ impl PingLog {
             {
                 let by_wall_clock = until.unix - from.unix;
                 let by_intervals = next.sent.at - last_dated.at;
-                breaks.insert(index, by_wall_clock - by_intervals);
+                let is_single_loss = ping.round_trip.is_none()
+                    && index > 0
+                    && self.entries[index - 1].round_trip.is_some();
+                let owner = if is_single_loss { index - 1 } else { index };
+                *breaks.entry(owner).or_default() += by_wall_clock - by_intervals;
             }
         }
         breaks

@@ -599,3 +599,20 @@ fn outages_at_both_ends_of_a_log_stay_apart() {
         assert!(conditions.contains(&format!("period = \"{period}\"")), "{conditions}");
     }
 }
+
+#[test]
+fn a_break_between_commands_is_a_silence_or_is_skipped() {
+    for (lost, next_start, silence, duration) in [
+        (0, 400, 301.0, 500.0),
+        (1, 400, 300.0, 500.0),
+        (2, 400, 301.0, 500.0),
+        (0, 9000, 0.0, 200.0),
+        (1, 9000, 0.0, 201.0),
+        (2, 9000, 8901.0, 9100.0),
+    ] {
+        let text = dated_command("a", 0, 100 + lost, 1..=100)
+            + &dated_command("a", next_start, 100, 1..=100);
+        let log = PingLog::read("log", &text).expect("it can be read");
+        assert_eq!((longest_silence(&text), log.duration), (silence, duration), "{lost} lost");
+    }
+}
