@@ -25,6 +25,8 @@ mod tests;
 mod timestamp;
 mod uptimes;
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::config::{FileError, Keyword};
@@ -49,6 +51,8 @@ const MIN_INTERVAL_SECONDS: f64 = 0.005;
 pub struct Log<T> {
     /// The names of its files. There is at least one.
     files: Vec<String>,
+    /// The hosts that were pinged, as far as the log names them.
+    hosts: BTreeSet<String>,
     /// The entries in the order of their times.
     pub entries: Vec<T>,
     /// How many seconds it covers.
@@ -65,7 +69,7 @@ pub trait LogEntry: Sized {
     fn position(&mut self) -> &mut Position;
 
     /// Adjusts logs that will follow each other in a loop, so that their seams invent no event.
-    fn prepare_seams(_parts: &mut [Log<Self>]) {}
+    fn prepare_seams(parts: &mut [Log<Self>]);
 }
 
 /// Where an entry is in its log.
@@ -145,6 +149,7 @@ impl<T> Log<T> {
         let file = file.replace(char::is_control, " ");
         Log {
             files: vec![file],
+            hosts: BTreeSet::new(),
             entries: Vec::new(),
             duration: 0.0,
             period: None,
@@ -215,6 +220,7 @@ impl<T: LogEntry> Log<T> {
 
         let mut log = Log {
             files: Vec::new(),
+            hosts: BTreeSet::new(),
             entries: Vec::new(),
             duration: 0.0,
             period,
@@ -229,6 +235,7 @@ impl<T: LogEntry> Log<T> {
             log.notes.extend(own_notes.map(|note| format!("{}: {note}", part.name())));
             log.entries.append(&mut part.entries);
             log.files.append(&mut part.files);
+            log.hosts.append(&mut part.hosts);
             log.duration += part.duration;
         }
         Some(log)

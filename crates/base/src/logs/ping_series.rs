@@ -16,8 +16,6 @@
 //! Usually `ping` sends at a fixed rate. Two kinds of series wait for each reply instead, so a loss
 //! takes longer there: those of Windows, and a loop of the shell around `ping -c 1`.
 
-use std::collections::BTreeSet;
-
 use super::timestamp::DAY;
 use super::{Begins, MIN_INTERVAL_SECONDS, Ping, PingLog, Position, Timestamp, median};
 use crate::config::FileError;
@@ -257,7 +255,8 @@ pub(super) fn check_size(pings: usize, line: usize) -> Result<(), FileError> {
 pub(super) fn join_series(file: &str, series: Vec<PingSeries>) -> PingLog {
     let mut log = PingLog::new(file);
     let names = series.iter().map(|one| &one.host).filter(|host| !host.is_empty());
-    let hosts = BTreeSet::from_iter(names).len();
+    log.hosts.extend(names.cloned());
+    let hosts = log.hosts.len();
 
     let mut last_host = String::new();
     for one in with_loops_joined(series) {

@@ -168,6 +168,7 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
         }
         has_guessed_timeout |= timeout.is_some();
 
+        log.hosts.extend(series.metric.get("instance").cloned());
         let interval = series.step();
         let mut begins = Begins::Host;
         for (time, duration) in series.durations() {

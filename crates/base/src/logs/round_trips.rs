@@ -49,6 +49,18 @@ impl LogEntry for Ping {
     fn position(&mut self) -> &mut Position {
         &mut self.sent
     }
+
+    /// The time between the pings to two hosts is no break, and their outages are not one.
+    fn prepare_seams(parts: &mut [PingLog]) {
+        let mut last_hosts = None;
+        for part in parts.iter_mut().filter(|part| !part.hosts.is_empty()) {
+            if last_hosts.is_some_and(|hosts| hosts != &part.hosts) {
+                part.period = None;
+                part.entries[0].begins = Begins::Host;
+            }
+            last_hosts = Some(&part.hosts);
+        }
+    }
 }
 
 impl PingLog {

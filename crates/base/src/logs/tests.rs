@@ -616,3 +616,15 @@ fn a_break_between_commands_is_a_silence_or_is_skipped() {
         assert_eq!((longest_silence(&text), log.duration), (silence, duration), "{lost} lost");
     }
 }
+
+#[test]
+fn only_a_break_between_files_of_one_host_is_a_pause() {
+    for (second_host, pauses) in [("a", 1), ("b", 0)] {
+        let texts = [dated_command("a", 0, 9, 1..=9), dated_command(second_host, 400, 9, 1..=9)];
+        let read = |text: &String| PingLog::read("log", text).expect("it can be read");
+        let mut joined = Log::join(texts.iter().map(read).collect()).expect("a log");
+        joined.add_time_between(|one, next| one.sent.file != next.sent.file);
+        assert_eq!(joined.gaps().len(), pauses);
+        assert_eq!(read(&texts.concat()).gaps().len(), pauses);
+    }
+}
