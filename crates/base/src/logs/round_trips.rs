@@ -117,6 +117,10 @@ impl PingLog {
             let Some(&length) = breaks.get(&index) else { continue };
             let has_reply = ping.round_trip.is_some();
             let extra_time = if has_reply { length - usual_wait } else { length };
+            // Nothing was measured in the usual wait. As healthy time, it would make events rarer.
+            if has_reply && usual_wait >= SHORTEST_BREAK_SECONDS {
+                skipped += length.clamp(0.0, usual_wait);
+            }
             if has_reply && extra_time > LONGEST_FREEZE_SECONDS {
                 skipped += extra_time;
             } else if extra_time >= SHORTEST_BREAK_SECONDS {

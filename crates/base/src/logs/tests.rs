@@ -628,3 +628,10 @@ fn only_a_break_between_files_of_one_host_is_a_pause() {
         assert_eq!(read(&texts.concat()).gaps().len(), pauses);
     }
 }
+
+#[test]
+fn the_skipped_waits_of_a_loop_are_noted() {
+    let text: String = (0..13).map(|minute| dated_command("a", 60 * minute, 5, 1..=5)).collect();
+    let log = PingLog::read("log", &text).expect("it can be read");
+    assert_eq!(log.notes, ["Skipped 11 min in which ping was not running."]);
+}
