@@ -14,8 +14,9 @@
 //! The last two become events, which a simulation replays. All times are in seconds.
 
 use std::cmp::Reverse;
+use std::ops::Range;
 
-use super::{Begins, LogEvent, Ping, PingLog, Position, ReplayKind};
+use super::{Begins, LogEvent, Ping, PingLog, Position, ReplayKind, median};
 use crate::statistics::TAIL;
 use crate::statistics::special::poisson_limits;
 use crate::units::numbers::counted;
@@ -25,6 +26,8 @@ use crate::units::numbers::counted;
 pub(super) struct LossGroup {
     /// When its first ping was sent.
     start: Position,
+    /// The index of that ping in the log.
+    index: usize,
     pings: usize,
     /// The sum of their intervals.
     length: f64,
@@ -32,8 +35,20 @@ pub(super) struct LossGroup {
 
 /// A period in which losses are much more frequent than on average.
 pub(super) struct LossyPeriod {
-    pub event: LogEvent,
-    /// How many of its losses hit only one ping.
+    start: Position,
+    length: f64,
+    /// The indices of its pings in the log.
+    pings: Range<usize>,
+    replies: usize,
+    /// The probability that a ping is lost by chance, estimated without knowing the outages.
+    chance_of_loss: f64,
+}
+
+/// How the lost pings are simulated. Each of them is in exactly one of the three parts.
+pub(super) struct SimulatedLosses {
+    pub outages: Vec<LogEvent>,
+    pub periods: Vec<LogEvent>,
+    /// The number of lost pings that give the usual packet loss.
     pub single_losses: usize,
 }
 
@@ -55,11 +70,13 @@ impl Losses<'_> {
         let continues = |ping: &Ping, next: &Ping| {
             is_lost(ping) == is_lost(next) && next.begins != Begins::Host
         };
+        let mut index = 0;
         for run in log.entries.chunk_by(continues) {
             if is_lost(&run[0]) {
                 let length = run.iter().map(|ping| ping.interval).sum();
-                groups.push(LossGroup { start: run[0].sent, pings: run.len(), length });
+                groups.push(LossGroup { start: run[0].sent, index, pings: run.len(), length });
             }
+            index += run.len();
         }
 
         let interval = log.interval();
@@ -80,10 +97,10 @@ impl Losses<'_> {
         let (singles, mut candidates): (Vec<LossGroup>, _) =
             self.groups.iter().partition(|group| group.pings == 1);
 
-        // Among groups of equal length, those in lossy periods come first. Chance is most likely to
-        // have caused them, so the loop below drops groups from the front.
+        // The loss in a lossy period explains no group outside, so the two are judged apart.
         let is_outside_periods = |group: &LossGroup| self.loss_in_period(group).is_none();
-        candidates.sort_by_cached_key(|group| (Reverse(group.pings), is_outside_periods(group)));
+        let class = |group: &LossGroup| (Reverse(group.pings), is_outside_periods(group));
+        candidates.sort_by_cached_key(class);
         if singles.len() < MIN_LOSSES_FOR_RATE {
             return candidates;
         }
@@ -92,11 +109,13 @@ impl Losses<'_> {
         // the probability of a loss, and a long outage counts no more than a single loss.
         let usual_groups = self.groups.iter().filter(|group| is_outside_periods(group)).count();
         let usual_loss = usual_groups as f64 / self.log.round_trips().count() as f64;
-        let loss_at = |group| self.loss_in_period(group).unwrap_or(usual_loss);
-        let loss_at_singles = Vec::from_iter(singles.iter().map(loss_at));
+        let in_periods = Vec::from_iter(singles.iter().filter_map(|one| self.loss_in_period(one)));
+        let outside = vec![usual_loss; singles.len() - in_periods.len()];
 
         let mut outages = Vec::new();
-        for equally_long in candidates.chunk_by(|one, other| one.pings == other.pings) {
+        for equally_long in candidates.chunk_by(|one, other| class(one) == class(other)) {
+            let loss_at_singles =
+                if is_outside_periods(&equally_long[0]) { &outside } else { &in_periods };
             // For each single loss at a probability of `p`, chance brings `p` pairs, `p²` triples,
             // and so on.
             let further_losses = (equally_long[0].pings - 1) as f64;
@@ -113,23 +132,32 @@ impl Losses<'_> {
 
     /// The probability that a ping or its reply is lost, if this group starts in a lossy period.
     fn loss_in_period(&self, group: &LossGroup) -> Option<f64> {
-        for LossyPeriod { event, .. } in &self.periods {
-            if (0.0..event.length).contains(&(group.start.at - event.start.at)) {
-                // This is `1 - (1 - one_way)²`.
-                return event.loss.map(|one_way| one_way * (2.0 - one_way));
-            }
-        }
-        None
+        let period = self.periods.iter().find(|period| period.pings.contains(&group.index))?;
+        Some(period.chance_of_loss)
     }
 
-    /// The `limit` longest outages, and the number of all other lost pings.
-    pub(super) fn outages(&self, limit: usize) -> (Vec<LogEvent>, usize) {
+    /// Divides the lost pings among the longest outages, the earliest periods, and the usual loss.
+    pub(super) fn divide(&self, max_outages: usize, max_periods: usize) -> SimulatedLosses {
         let mut outages = self.outage_groups();
-        outages.truncate(limit);
+        outages.truncate(max_outages);
+        let mut single_losses = lost_pings(&self.groups) - lost_pings(&outages);
 
-        let events = outages.iter().map(|group| self.outage(group, &outages)).collect();
-        let other_losses = lost_pings(&self.groups) - lost_pings(&outages);
-        (events, other_losses)
+        let mut periods = Vec::new();
+        for period in self.periods.iter().take(max_periods) {
+            let own_outages = outages.iter().filter(|group| period.pings.contains(&group.index));
+            let in_outages: usize = own_outages.map(|group| group.pings).sum();
+            let lost = period.pings.len() - period.replies - in_outages;
+            if lost == 0 {
+                continue;
+            }
+            single_losses -= lost;
+            let cause = counted(lost as f64, "lost ping");
+            let event = self.log.event(ReplayKind::Loss, period.start, period.length, &cause);
+            periods.push(LogEvent { loss: Some(one_way_loss(lost, period.replies)), ..event });
+        }
+
+        let outages = outages.iter().map(|group| self.outage(group, &outages)).collect();
+        SimulatedLosses { outages, periods, single_losses }
     }
 
     /// The event for `group`, which is one of `outages`.
@@ -169,7 +197,8 @@ impl Losses<'_> {
 ///
 /// 1. A cluster that is too unlikely to be chance is a period as a whole, unless at least half
 ///    of its groups are in dense parts.
-/// 2. Otherwise, each of its dense parts is a period.
+/// 2. Otherwise, each of its dense parts is a period. In an unlikely cluster, a part goes on until
+///    a distance that is unusually long for that cluster.
 ///
 /// For example, 100 groups in a day have a mean distance of 14 minutes. In such a log:
 ///
@@ -182,36 +211,47 @@ fn lossy_periods(log: &PingLog, groups: &[LossGroup], interval: f64) -> Vec<Loss
     const MIN_DENSE_GROUPS: usize = 6;
     const TIMES_CLOSER_THAN_AVERAGE: f64 = 10.0;
     const MAX_DENSE_SECONDS_APART: f64 = 60.0;
+    /// At a steady loss, one distance in a thousand is this many times as long as the median.
+    const TIMES_LONGER_THAN_MEDIAN: f64 = 10.0;
 
     let mean_distance = log.duration / groups.len() as f64;
     let dense_distance = (mean_distance / TIMES_CLOSER_THAN_AVERAGE).min(MAX_DENSE_SECONDS_APART);
 
     let mut lossy = Vec::new();
     for cluster in split_at_gaps(groups, mean_distance / 2.0) {
-        let mut dense_parts = split_at_gaps(cluster, dense_distance);
-        dense_parts.retain(|part| part.len() >= MIN_DENSE_GROUPS);
-        let is_mostly_dense = 2 * dense_parts.concat().len() >= cluster.len();
-        if is_too_unlikely(cluster, groups.len(), mean_distance) && !is_mostly_dense {
-            lossy.push(cluster);
+        let dense_parts = |distance: f64| {
+            let mut parts = split_at_gaps(cluster, distance);
+            parts.retain(|part| part.len() >= MIN_DENSE_GROUPS);
+            parts
+        };
+        let is_mostly_dense = 2 * dense_parts(dense_distance).concat().len() >= cluster.len();
+        if !is_too_unlikely(cluster, groups.len(), mean_distance) {
+            lossy.extend(dense_parts(dense_distance));
+        } else if is_mostly_dense {
+            let usual = median(cluster.windows(2).map(first_to_last)).unwrap_or_default();
+            lossy.extend(dense_parts(dense_distance.max(TIMES_LONGER_THAN_MEDIAN * usual)));
         } else {
-            lossy.extend(dense_parts);
+            lossy.push(cluster);
         }
     }
-    lossy.into_iter().map(|groups| lossy_period(log, groups, interval)).collect()
+    lossy.into_iter().map(|groups| lossy_period(groups, interval)).collect()
 }
 
-/// The period from the first to the last of these groups, with the packet loss in that time.
-fn lossy_period(log: &PingLog, groups: &[LossGroup], interval: f64) -> LossyPeriod {
-    let length = first_to_last(groups) + interval;
-    let sent = (length / interval) as usize;
-    // Each group counts as one loss, because the rest of it is an outage.
-    let lost = groups.len();
-    // At least half of the pings are taken to have a reply.
-    let replies = sent.saturating_sub(lost).max(lost);
+/// The period from the first to the last of these groups.
+fn lossy_period(groups: &[LossGroup], interval: f64) -> LossyPeriod {
+    /// A probability near 1 would explain an outage of any length.
+    const MAX_CHANCE_OF_LOSS: f64 = 0.5;
 
-    let mut event = log.event(ReplayKind::Loss, groups[0].start, length, &format!("{lost} losses"));
-    event.loss = Some(one_way_loss(lost, replies));
-    LossyPeriod { event, single_losses: single_losses(groups) }
+    let last = groups[groups.len() - 1];
+    let pings = groups[0].index..last.index + last.pings;
+    let replies = pings.len() - lost_pings(groups);
+    LossyPeriod {
+        start: groups[0].start,
+        length: first_to_last(groups) + interval,
+        pings,
+        replies,
+        chance_of_loss: (groups.len() as f64 / replies as f64).min(MAX_CHANCE_OF_LOSS),
+    }
 }
 
 /// Splits the groups wherever two of them start at least `gap` apart.

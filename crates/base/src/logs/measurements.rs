@@ -23,7 +23,7 @@
 //! ]
 //! ```
 
-use super::losses::{Losses, one_way_loss};
+use super::losses::{Losses, SimulatedLosses, one_way_loss};
 use super::{BaseConditions, Log, LogEvent, PauseLog, Ping, PingLog, ping_summary};
 use crate::units::Span;
 use crate::units::numbers::{precise_number, short_duration, sort_by_number};
@@ -186,19 +186,13 @@ impl Measurements {
 
 /// Divides a log into the usual latency and packet loss, and the events that are replayed.
 fn interpret_pings(log: &PingLog) -> (UsualNetwork, Replay) {
-    let losses = Losses::of(log);
-    let (outages, mut single_losses) = losses.outages(MAX_OUTAGES);
-    let mut lossy = Vec::new();
-    for period in losses.periods.into_iter().take(MAX_EVENTS) {
-        // The period replays these losses, so they must not raise the usual packet loss, too.
-        single_losses -= period.single_losses;
-        lossy.push(period.event);
-    }
+    let SimulatedLosses { outages, periods, single_losses } =
+        Losses::of(log).divide(MAX_OUTAGES, MAX_EVENTS);
 
     let slow_threshold = log.slow_threshold(MAX_EVENTS);
     let slow = log.slow_replies(slow_threshold);
     let gaps = log.gaps().into_iter().take(MAX_EVENTS).collect();
-    let events = [outages, slow, lossy, gaps].map(ranked_by_severity).concat();
+    let events = [outages, slow, periods, gaps].map(ranked_by_severity).concat();
 
     let network = UsualNetwork {
         latencies: log.one_way_latencies(slow_threshold),

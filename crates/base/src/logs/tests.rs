@@ -157,7 +157,7 @@ fn silences_that_only_the_statistics_or_fine_time_stamps_show_are_found() {
 /// The longest time for which the conditions of a log silence a node.
 fn longest_silence(text: &str) -> f64 {
     let log = PingLog::read("log", text).expect("it can be read");
-    let (outages, _) = Losses::of(&log).outages(9);
+    let outages = Losses::of(&log).divide(9, 0).outages;
     outages.iter().chain(&log.gaps()).map(|event| event.length).fold(0.0, f64::max)
 }
 
@@ -539,7 +539,7 @@ fn pings_that_are_lost_in_a_row_are_an_outage_unless_chance_explains_them() {
             |number: &usize| number % one_in != 100 && !(450..450 + in_a_row).contains(number);
         let text: String = (1..=43_200).filter(has_reply).map(|number| reply(number, 1)).collect();
         let log = PingLog::read("log", &text).expect(case);
-        assert_eq!(Losses::of(&log).outages(10).0.len(), outages, "{case}");
+        assert_eq!(Losses::of(&log).divide(10, 0).outages.len(), outages, "{case}");
     }
 }
 
@@ -634,4 +634,25 @@ fn the_skipped_waits_of_a_loop_are_noted() {
     let text: String = (0..13).map(|minute| dated_command("a", 60 * minute, 5, 1..=5)).collect();
     let log = PingLog::read("log", &text).expect("it can be read");
     assert_eq!(log.notes, ["Skipped 11 min in which ping was not running."]);
+}
+
+#[test]
+fn a_lossy_period_gives_its_loss_back_and_changes_nothing_outside() {
+    for share in [0.1, 0.25, 0.4] {
+        // The later digits of a sine are as good as random numbers.
+        let random = |number: usize| (libm::sin(number as f64) * 1e6).abs().fract();
+        let has_reply = |&number: &usize| match number {
+            3000..3600 => random(number) >= share,
+            6000..6003 => false,
+            _ => true,
+        };
+        let text: String = (1..7200).filter(has_reply).map(|number| reply(number, 1)).collect();
+        let log = PingLog::read("log", &text).expect("it can be read");
+        let losses = Losses::of(&log).divide(100, 100);
+
+        let counts = (losses.periods.len(), losses.outages.len(), losses.single_losses);
+        assert_eq!(counts, (1, 1, 0), "{share}");
+        let one_way = losses.periods[0].loss.expect("it has a loss");
+        assert!((one_way * (2.0 - one_way) - share).abs() < 0.04, "{share}: {one_way}");
+    }
 }
