@@ -176,13 +176,24 @@ impl PingSeries {
                     Place::OutOfOrder
                 }
                 Some(index) => Place::At(index),
-                None => Place::BeforeFirst,
+                None if self.can_be_late(entry, behind) => Place::BeforeFirst,
+                None => Place::OutOfOrder,
             }
         } else if sequence >= expected || ahead < MAX_SKIPPED_AT_WRAP {
             Place::At(count + ahead as usize)
         } else {
             Place::OutOfOrder
         }
+    }
+
+    /// Whether a reply has taken long enough to arrive so many pings behind the expected one.
+    fn can_be_late(&self, entry: &Entry, behind: i64) -> bool {
+        /// Only root may let `ping` send faster.
+        const SHORTEST_INTERVAL_SECONDS: f64 = 0.002;
+
+        let head_start = (behind - 1) as f64 * SHORTEST_INTERVAL_SECONDS;
+        let last_round_trip = self.entries.last().and_then(|last| last.round_trip).unwrap_or(0.0);
+        entry.round_trip.is_none_or(|round_trip| round_trip >= head_start + last_round_trip)
     }
 
     /// Whether a line shows that the command was started again: it has the number of a first ping,

@@ -85,6 +85,9 @@ fn all_versions_of_ping_are_read() {
              Zeitüberschreitung der Anforderung.\n",
             "0:12 1:lost",
         ),
+        // After an excerpt, a quick reply to ping 1 is a restart, and a slow one is only late.
+        (&(reply(500, 1) + &reply(1, 2) + &reply(3, 2)), "0:1 1:2 2:lost 3:2"),
+        (&(reply(3, 1) + &reply(1, 2500) + &reply(4, 2)), "0:1 1:2"),
         (&(reply(40_000, 1) + &reply(1, 2)), "0:1 1:2"),
         (&(reply(1, 1) + "64 bytes from a: icmp_seq=2 ttl=9 ti\n" + &reply(3, 2)), "0:1 2:2"),
     ] {
