@@ -39,6 +39,8 @@ const SECONDS_PER_WINDOWS_LOSS: f64 = 5.0;
 const SECONDS_UNTIL_EXIT: f64 = 10.0;
 /// A lost ping accounts for up to this many usual intervals.
 const INTERVALS_PER_LOSS: f64 = 1.1;
+/// The error of a time stamp without a fraction is less than this.
+const COARSE_STAMP_SECONDS: f64 = 1.0;
 /// If a time stamp goes back by more than this, the clock was set back.
 const CLOCK_STEP_SECONDS: f64 = 1.0;
 
@@ -92,6 +94,13 @@ pub(super) enum Stamp {
 }
 
 impl Stamp {
+    fn is_whole_second(self) -> bool {
+        match self {
+            Stamp::Date(time) => time.unix.fract() == 0.0,
+            Stamp::TimeOfDay(seconds) => seconds.fract() == 0.0,
+        }
+    }
+
     /// The time of `ping -D`, of `ping --apple-time`, or of a program such as `ts` or `date`.
     pub(super) fn of(line: &str) -> Option<Stamp> {
         let line = line.trim_start_matches('[');
@@ -404,6 +413,23 @@ impl PingSeries {
         timed
     }
 
+    /// The mean interval, if the time stamps are whole seconds and pings are more frequent than
+    /// that. The time between two such stamps says little, and so does the median of these times.
+    fn interval_below_stamps(&self, timed: &[TimedPing]) -> Option<f64> {
+        /// A longer mean is taken for the default of one ping a second.
+        const LONGEST_SECONDS: f64 = 0.9;
+
+        if !self.entries.iter().filter_map(|entry| entry.stamp).all(Stamp::is_whole_second) {
+            return None;
+        }
+        // Freezes and steps of the clock would distort the mean.
+        let steps = timed.windows(2).map(|pair| pair[0].mean_interval_until(&pair[1]));
+        let ordinary = Vec::from_iter(steps.filter(|step| step.abs() < 2.0 * COARSE_STAMP_SECONDS));
+        let mean = ordinary.iter().sum::<f64>() / ordinary.len() as f64;
+        let is_typical = 2 * ordinary.len() > timed.len();
+        (is_typical && mean > 0.0 && mean < LONGEST_SECONDS).then_some(mean)
+    }
+
     /// The median interval, or the mean if the time stamps are too coarse for a median. `None` if
     /// neither the time stamps nor the statistics show a mean.
     fn usual_interval(&self, timed: &[TimedPing]) -> Option<f64> {
@@ -429,7 +455,8 @@ impl PingSeries {
     /// | 30 s  | fixed rate | 27.8 s      | 1.1 s, the most that a loss explains    |
     /// | 30 s  | Windows    | 17.8 s      | 6.1 s, the same and the 5 s of its wait |
     fn measured_intervals(&self, timed: &[TimedPing]) -> Option<Vec<f64>> {
-        let usual = self.usual_interval(timed)?;
+        let below_stamps = self.interval_below_stamps(timed);
+        let usual = below_stamps.or_else(|| self.usual_interval(timed))?;
         let wait = self.wait_per_loss().unwrap_or(0.0);
         let assumed = |entry: &Entry| if entry.has_reply() { usual } else { usual.max(wait) };
         let mut intervals: Vec<f64> = self.entries.iter().map(assumed).collect();
@@ -441,6 +468,12 @@ impl PingSeries {
                 continue;
             }
             let elapsed = (next.sent - reply.sent).max(0.0);
+            let expected: f64 = intervals[reply.index..next.index].iter().sum();
+            // Over many lost pings, the error of the mean adds to that of the stamps.
+            let tolerance = COARSE_STAMP_SECONDS + (INTERVALS_PER_LOSS - 1.0) * expected;
+            if below_stamps.is_some() && (elapsed - expected).abs() <= tolerance {
+                continue;
+            }
             let lost = reply.index + 1..next.index;
             let lost_count = lost.len() as f64;
 

@@ -659,3 +659,19 @@ fn a_lossy_period_gives_its_loss_back_and_changes_nothing_outside() {
         assert!((one_way * (2.0 - one_way) - share).abs() < 0.04, "{share}: {one_way}");
     }
 }
+
+#[test]
+fn time_stamps_in_whole_seconds_do_not_turn_an_outage_into_a_pause() {
+    for interval_ms in [100, 200, 500, 700] {
+        let line = |number: usize| {
+            let round_trip = 20 + number * number % 61;
+            let second = 1_715_930_000 + (number * interval_ms + round_trip) / 1000;
+            format!("[{second}] {}", reply(number, round_trip as u32))
+        };
+        let text: String = (1..500).chain(550..1000).map(line).collect();
+        let log = PingLog::read("log", &text).expect("it can be read");
+        assert!(log.gaps().is_empty(), "{interval_ms} ms");
+        let intervals = longest_silence(&text) * 1e3 / interval_ms as f64;
+        assert!((50.0..52.0).contains(&intervals), "{interval_ms} ms: {intervals}");
+    }
+}
