@@ -25,7 +25,8 @@ use crate::units::range::TimeRange;
 const SEQUENCE_NUMBERS: i64 = 65_536;
 /// A reply is at most this many pings late.
 const MAX_LATE: i64 = 1000;
-/// A lower number is only taken to have wrapped around if it skips fewer pings than this.
+/// A lower number is only taken to have wrapped around if it skips fewer pings than this, or if
+/// its date confirms that and it is not the number of a first ping.
 const MAX_SKIPPED_AT_WRAP: i64 = 1000;
 /// Lost pings need no line, so a damaged number could use all memory. A log may lose three days of
 /// pings in this way.
@@ -188,11 +189,24 @@ impl PingSeries {
                 None if self.can_be_late(entry, behind) => Place::BeforeFirst,
                 None => Place::OutOfOrder,
             }
-        } else if sequence >= expected || ahead < MAX_SKIPPED_AT_WRAP {
+        } else if sequence >= expected
+            || ahead < MAX_SKIPPED_AT_WRAP
+            || (sequence > 1 && self.is_on_schedule(entry, count + ahead as usize))
+        {
             Place::At(count + ahead as usize)
         } else {
             Place::OutOfOrder
         }
+    }
+
+    /// Whether the date of a reply fits a ping at this index, beyond the end of the entries.
+    fn is_on_schedule(&self, entry: &Entry, index: usize) -> bool {
+        let Some(sent) = entry.sent_at() else { return false };
+        let timed = self.timed_pings();
+        let [first, .., last] = &timed[..] else { return false };
+        let per_loss = last.mean_interval_until(&TimedPing { index, sent: sent.unix });
+        let intervals = per_loss / first.mean_interval_until(last);
+        (1.0 / INTERVALS_PER_LOSS..INTERVALS_PER_LOSS).contains(&intervals)
     }
 
     /// Whether a reply has taken long enough to arrive so many pings behind the expected one.

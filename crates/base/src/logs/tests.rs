@@ -675,3 +675,11 @@ fn time_stamps_in_whole_seconds_do_not_turn_an_outage_into_a_pause() {
         assert!((50.0..52.0).contains(&intervals), "{interval_ms} ms: {intervals}");
     }
 }
+
+#[test]
+fn dates_show_a_long_outage_in_which_the_sequence_numbers_wrap() {
+    let line = |second: usize, number| format!("[{}] {}", 1_715_930_000 + second, reply(number, 1));
+    let log = |second| line(0, 64_999) + &line(1, 65_000) + &line(second, 665);
+    assert_eq!(longest_silence(&log(1202)), 1201.0);
+    assert!(PingLog::read("log", &log(2)).is_err());
+}
