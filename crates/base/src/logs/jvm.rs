@@ -57,6 +57,9 @@ struct Reader {
     /// How much later than `now` a line without a time was written, at the least. Old versions of
     /// Java write such a line for the safepoint of the collection before it.
     since_last_time: f64,
+    /// Whether the date of the current line is when it was complete. A container adds such a date,
+    /// whereas Java 8 writes its own, followed by a colon, when it begins the line.
+    is_dated_at_end: bool,
     uptimes: Uptimes,
     /// The earliest and the latest time by the wall clock.
     period: Option<TimeRange<Timestamp>>,
@@ -74,6 +77,8 @@ struct Reader {
 struct OpenCollection {
     /// Its length is not known yet.
     pause: LoggedPause,
+    /// Whether its first line is dated at its end, and so does not show when the pause started.
+    is_dated_at_end: bool,
     /// The number of open brackets.
     depth: usize,
 }
@@ -88,8 +93,10 @@ impl Reader {
         let mut rest = line.trim();
         let mut time = None;
         let mut uptime = None;
+        let mut has_java_8_date = false;
         while let Some((stamp, message)) = Timestamp::leading(rest) {
             time = Some(stamp);
+            has_java_8_date = message.starts_with(':');
             rest = message.trim_start_matches([':', ' ']);
         }
         while let Some((seconds, message)) = java_8_uptime(rest) {
@@ -116,6 +123,7 @@ impl Reader {
             }
         }
 
+        self.is_dated_at_end = time.is_some() && !has_java_8_date;
         self.advance(time, uptime);
         rest
     }
@@ -232,7 +240,8 @@ impl Reader {
             if self.open_collection.is_none() && bracket == "[" && starts_collection(inside) {
                 let pause =
                     LoggedPause { start: self.now, length: 0.0, cause: printable(name_of(inside)) };
-                self.open_collection = Some(OpenCollection { pause, depth: 0 });
+                self.open_collection =
+                    Some(OpenCollection { pause, is_dated_at_end: self.is_dated_at_end, depth: 0 });
             }
 
             let Some(open) = &mut self.open_collection else { continue };
@@ -246,6 +255,9 @@ impl Reader {
                 if let Some(length) =
                     message[..offset].rsplit(", ").next().and_then(leading_duration)
                 {
+                    if open.is_dated_at_end {
+                        open.pause.start.time = self.now.plus(-length).time;
+                    }
                     self.collections.push(LoggedPause { length, ..open.pause.clone() });
                     self.since_last_time = (open.pause.start.at + length - self.now.at).max(0.0);
                 }

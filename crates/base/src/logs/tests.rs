@@ -683,3 +683,18 @@ fn dates_show_a_long_outage_in_which_the_sequence_numbers_wrap() {
     assert_eq!(longest_silence(&log(1202)), 1201.0);
     assert!(PingLog::read("log", &log(2)).is_err());
 }
+
+#[test]
+fn the_dates_of_a_container_do_not_change_a_pause_of_java_8() {
+    for prefix in ["", "2024-05-17T10:00:02.000Z ", "2024-05-17T10:00:02.000Z stdout F "] {
+        for [start, end] in [["", ""], ["2024-05-17T10:00:00+0000: ", "2024-05-17T10:00:02+0000: "]]
+        {
+            let text = format!(
+                "{prefix}{start}100.000: [Full GC 9M->1M(9M), 2.0 secs]\n\
+                 {prefix}{end}102.000: Total time for which application threads were stopped: \
+                 2.001 seconds"
+            );
+            assert_eq!(pauses(&text), "0+2.001 Full GC", "{text}");
+        }
+    }
+}
