@@ -276,24 +276,54 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
 
 /// The pauses by which the counters of histograms have grown.
 fn pauses_from_histograms(file: &str, all: &[Series]) -> Result<PauseLog, FileError> {
-    let mut histograms = Histograms::default();
-    for series in all {
-        if series.name() == UNNAMED {
-            let help = "query the counters without rate() or sum(), such as \
-                etcd_disk_wal_fsync_duration_seconds_bucket";
-            return Err(file_error(file, "has buckets without a name", help));
-        }
-        let values: Vec<f64> = series.samples().map(|(_, value)| value).collect();
-        // A counter starts at zero after a restart.
-        let increases = values
-            .windows(2)
-            .map(|pair| if pair[1] < pair[0] { pair[1] } else { pair[1] - pair[0] });
-        histograms.add(series.name(), series.label("le"), increases.sum());
+    if all.iter().any(|series| series.name() == UNNAMED) {
+        let help = "query the counters without rate() or sum(), such as \
+            etcd_disk_wal_fsync_duration_seconds_bucket";
+        return Err(file_error(file, "has buckets without a name", help));
     }
 
-    let periods = by_machine(all.iter()).into_iter().filter_map(|machine| period_of(&machine));
-    let seconds = periods.map(|period| period.until.unix - period.from.unix).sum();
+    let mut histograms = Histograms::default();
+    let mut seconds = 0.0;
+    for machine in by_machine(all.iter()) {
+        let Some(period) = period_of(&machine) else { continue };
+        seconds += period.until.unix - period.from.unix;
+        let restarts = restart_times(&machine);
+        for series in machine {
+            let increase = increase_of(series, period.from, &restarts);
+            histograms.add(series.name(), series.label("le"), increase);
+        }
+    }
     histograms.to_pauses(file, seconds)
+}
+
+/// The times at which any bucket of a machine has fallen, in ascending order. A restart resets all
+/// of its counters, but some may have caught up by the next sample.
+fn restart_times(machine: &[&Series]) -> Vec<f64> {
+    let mut times = Vec::new();
+    for series in machine.iter().filter(|series| !series.label("le").is_empty()) {
+        for ((_, before), (time, count)) in series.samples().zip(series.samples().skip(1)) {
+            if count < before {
+                times.push(time);
+            }
+        }
+    }
+    sorted(times.into_iter())
+}
+
+/// By how much a counter has grown. It starts at zero after a restart, and if it appears after
+/// `log_start`.
+fn increase_of(series: &Series, log_start: Timestamp, restarts: &[f64]) -> f64 {
+    let restarts_until = |time: f64| restarts.partition_point(|restart| *restart <= time);
+    let Some((mut last_time, mut last_count)) = series.samples().next() else { return 0.0 };
+    let appears_later = series.values[0].0 > log_start.unix;
+    let mut increase = if appears_later { last_count } else { 0.0 };
+    for (time, count) in series.samples().skip(1) {
+        let has_restarted = count < last_count || restarts_until(time) > restarts_until(last_time);
+        increase += if has_restarted { count } else { count - last_count };
+        last_time = time;
+        last_count = count;
+    }
+    increase
 }
 
 /// The time and the length of a pause for each change of the maximum, unless it becomes 0.

@@ -698,3 +698,31 @@ fn the_dates_of_a_container_do_not_change_a_pause_of_java_8() {
         }
     }
 }
+
+/// The result of a range query with a step of 15 s. Each series has labels such as `a=1 b=2`, and
+/// values, among which `-` is a missing sample.
+fn labelled_series(name: &str, series: &[(&str, &str)]) -> String {
+    let series = series.iter().map(|(labels, values)| {
+        let mut metric = serde_json::json!({ "__name__": name });
+        for (label, value) in labels.split(' ').filter_map(|label| label.split_once('=')) {
+            metric[label] = value.into();
+        }
+        let samples = (1_715_930_000..).step_by(15).zip(values.split(' '));
+        let values: Vec<(u32, &str)> = samples.filter(|(_, value)| *value != "-").collect();
+        serde_json::json!({ "metric": metric, "values": values })
+    });
+    serde_json::Value::from_iter(series).to_string()
+}
+
+fn pause_lengths(text: &str) -> Vec<f64> {
+    sorted(PauseLog::read("log", text).expect(text).entries.iter().map(|pause| pause.length))
+}
+
+#[test]
+fn buckets_start_at_zero_when_they_appear_and_when_their_machine_restarts() {
+    let late = [("le=1", "5 6"), ("le=9", "5 6"), ("gc=old le=1", "- 0"), ("gc=old le=9", "- 1")];
+    let restarted = [("le=1", "1 1 2"), ("le=9", "5 5 2")];
+    for (series, lengths) in [(&late[..], [1.0, 9.0]), (&restarted, [1.0, 1.0])] {
+        assert_eq!(pause_lengths(&labelled_series("a_seconds_bucket", series)), lengths);
+    }
+}
