@@ -347,16 +347,34 @@ fn pauses_from_maxima(series: &Series) -> Vec<(f64, f64)> {
 ///
 /// A sum at `log_start` consists of pauses from before the log. A series that begins later has
 /// appeared with its first pause, so its first value counts.
+///
+/// The increase across missing samples contains the usual pauses of that time. Only these are
+/// subtracted, because a long pause may be the very reason why the samples are missing.
 fn pauses_from_sums(series: &Series, log_start: Timestamp) -> Vec<(f64, f64)> {
+    let step = series.step();
+    let steps_between = |from: f64, until: f64| libm::round((until - from) / step).max(1.0);
+    let mut increases = Vec::new();
+    for ((from, before), (until, sum)) in series.durations().zip(series.durations().skip(1)) {
+        if sum >= before && steps_between(from, until) == 1.0 {
+            increases.push(sum - before);
+        }
+    }
+    let usual_increase = increases.iter().sum::<f64>() / increases.len().max(1) as f64;
+
     let mut pauses = Vec::new();
-    let mut previous = 0.0;
+    let mut previous = None;
     for (time, sum) in series.durations() {
-        let has_restarted = sum < previous;
-        let length = if has_restarted { sum } else { sum - previous };
+        let length = match previous {
+            Some((from, before)) if sum >= before => {
+                sum - before - (steps_between(from, time) - 1.0) * usual_increase
+            }
+            // The series has just appeared, or the process has restarted.
+            _ => sum,
+        };
         if length > 0.0 && time != log_start.unix {
             pauses.push((time, length));
         }
-        previous = sum;
+        previous = Some((time, sum));
     }
     pauses
 }

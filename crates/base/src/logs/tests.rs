@@ -726,3 +726,11 @@ fn buckets_start_at_zero_when_they_appear_and_when_their_machine_restarts() {
         assert_eq!(pause_lengths(&labelled_series("a_seconds_bucket", series)), lengths);
     }
 }
+
+#[test]
+fn missing_samples_of_a_sum_neither_invent_a_long_pause_nor_hide_one() {
+    for (values, longest) in [("0 1 2 - - - 6", 1.0), ("0 1 2 - - - 55", 50.0)] {
+        let text = labelled_series("jvm_gc_pause_seconds_sum", &[("", values)]);
+        assert_eq!(pause_lengths(&text), [1.0, 1.0, longest]);
+    }
+}
