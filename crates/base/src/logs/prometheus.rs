@@ -51,6 +51,11 @@ impl Series {
         self.label("__name__")
     }
 
+    /// Its label `quantile`. A series without one covers all pauses.
+    fn quantile(&self) -> f64 {
+        self.label("quantile").parse().unwrap_or(1.0)
+    }
+
     /// The labels that identify the machine.
     fn machine(&self) -> Vec<(&String, &String)> {
         self.metric.iter().filter(|(label, _)| !DETAIL_LABELS.contains(&label.as_str())).collect()
@@ -243,7 +248,9 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
 
     for machine in machines {
         let Some(TimeRange { from: first, until: last }) = period_of(&machine) else { continue };
-        for series in machine {
+        // Lower quantiles would show the same pauses again.
+        let highest = machine.iter().map(|series| series.quantile()).fold(0.0, f64::max);
+        for series in machine.into_iter().filter(|series| series.quantile() == highest) {
             let cause = match series.label("action") {
                 "" => "GC",
                 action => action.trim_start_matches("end of "),

@@ -734,3 +734,9 @@ fn missing_samples_of_a_sum_neither_invent_a_long_pause_nor_hide_one() {
         assert_eq!(pause_lengths(&text), [1.0, 1.0, longest]);
     }
 }
+
+#[test]
+fn only_the_highest_quantile_is_read() {
+    let series = [("quantile=0.5", "0 1 0"), ("quantile=0.99", "0 2 0")];
+    assert_eq!(pause_lengths(&labelled_series("jvm_gc_pause_seconds", &series)), [2.0]);
+}
