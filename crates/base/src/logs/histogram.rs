@@ -56,7 +56,9 @@ pub(super) fn read_scrape(file: &str, text: &str) -> Result<PauseLog, FileError>
     for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.starts_with('#')) {
         // A line is `name{label="a",le="0.5"} 12`, or `name 12`.
         let (name, rest) = line.trim().split_once(['{', ' ']).unwrap_or((line, ""));
-        let (labels, values) = rest.split_once('}').unwrap_or(("", rest));
+        // A label can contain braces, and an exemplar with labels of its own can follow the value.
+        let rest = rest.split_once(" # {").map_or(rest, |(sample, _)| sample);
+        let (labels, values) = rest.rsplit_once('}').unwrap_or(("", rest));
         let limit =
             labels.split(',').find_map(|label| after(label.trim().strip_prefix("le=")?, "\""));
         let value = values.split_whitespace().next().unwrap_or_default();

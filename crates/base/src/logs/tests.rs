@@ -740,3 +740,11 @@ fn only_the_highest_quantile_is_read() {
     let series = [("quantile=0.5", "0 1 0"), ("quantile=0.99", "0 2 0")];
     assert_eq!(pause_lengths(&labelled_series("jvm_gc_pause_seconds", &series)), [2.0]);
 }
+
+#[test]
+fn braces_in_labels_and_exemplars_do_not_hide_a_count() {
+    for sample in [r#"{uri="/u/{id}",le="2"} 1"#, r#"{le="2"} 1 # {trace_id="a"} 1.5"#] {
+        let text = format!("process_uptime_seconds 600\na_seconds_bucket{sample}");
+        assert_eq!(pause_lengths(&text), [2.0]);
+    }
+}
