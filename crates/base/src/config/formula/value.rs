@@ -89,7 +89,9 @@ impl FormulaValue {
     /// A number, a duration or a text as the value of a key, or why it cannot be one.
     pub fn into_toml(self) -> Result<ValueKind, String> {
         match self {
-            Number(number) if number.fract() == 0.0 => Ok(ValueKind::Integer(Some(number as i64))),
+            Number(number) if whole_if_close(number).fract() == 0.0 => {
+                Ok(ValueKind::Integer(Some(libm::round(number) as i64)))
+            }
             // Round to 15 significant digits, so that 1 - 0.85 gives exactly 0.15.
             Number(number) => {
                 Ok(ValueKind::Float(format!("{number:.14e}").parse().unwrap_or(number)))
@@ -205,4 +207,16 @@ fn whole_if_close(number: f64) -> f64 {
     let whole = libm::round(number);
     let tolerance = (RELATIVE_TOLERANCE * number.abs()).min(MAX_ERROR);
     if (number - whole).abs() <= tolerance { whole } else { number }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rounding_error_does_not_make_a_whole_number_a_fraction() {
+        assert!(matches!(Number(100.0 * 0.07).into_toml(), Ok(ValueKind::Integer(Some(7)))));
+        assert!(matches!(Number(100.0 * 0.29).into_toml(), Ok(ValueKind::Integer(Some(29)))));
+        assert!(matches!(Number(1e-15).into_toml(), Ok(ValueKind::Float(1e-15))));
+    }
 }
