@@ -180,7 +180,17 @@ pub(super) fn render_all(name: &str, diagnostics: &[Diagnostic], renderer: &Rend
         MAX_COUNTED.. => format!("{MAX_COUNTED} or more errors"),
         count => format!("{count} errors"),
     };
-    format!("{text}{count} in {name}; nothing was run")
+    let mut files = Vec::new();
+    for diagnostic in diagnostics {
+        let file = match &diagnostic.location {
+            SourceLocation::File { file, .. } => truncated(&file.name, MAX_MESSAGE_CHARS),
+            _ => name.clone(),
+        };
+        if !files.contains(&file) {
+            files.push(file);
+        }
+    }
+    format!("{text}{count} in {}; nothing was run", files.join(" and "))
 }
 
 impl Serialize for Diagnostic {
@@ -376,5 +386,15 @@ mod tests {
                 "… and 980 more errors\n\n1000 or more errors in a.toml; nothing was run"
             )
         );
+    }
+
+    #[test]
+    fn the_last_line_names_the_files_that_have_the_errors() {
+        let errors = ["b.toml", "c.toml", "c.toml"].map(|name| {
+            let file = SourceFile::new(name, "x");
+            Diagnostic::new(SourceLocation::File { file, start: 0, end: 1 }, "is wrong", None)
+        });
+        let page = render_all("a.toml", &errors, &Renderer::plain());
+        assert!(page.ends_with("3 errors in b.toml and c.toml; nothing was run"), "{page}");
     }
 }
