@@ -30,8 +30,9 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
         return Ok(Cow::Borrowed(original));
     }
 
-    // Errors in these tables are reported when the whole scenario is read.
-    let tables = read_document(original, "", &Diagnostics::default(), |table| {
+    // If nothing else fails here, these errors are reported when the whole scenario is read.
+    let table_errors = Diagnostics::default();
+    let tables = read_document(original, "", &table_errors, |table| {
         table.ignore_unknown_keys();
         Some((read_tables(table, original), NotSimulated::read_all(table)))
     });
@@ -77,6 +78,9 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
 
     if diagnostics.count() == 0 {
         Ok(Cow::Owned(resolved))
+    } else if table_errors.count() > 0 {
+        // A parameter that could not be read seems unknown, so the other errors would mislead.
+        Err(original.error(table_errors))
     } else {
         Err(original.error(diagnostics))
     }

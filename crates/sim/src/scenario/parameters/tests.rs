@@ -136,6 +136,7 @@ fn what_the_system_refuses_is_an_error() {
         ),
         ("kafka-consumer", "session.timeout=20s", "did you mean `session.timeout.ms`?"),
         ("etcd-raft", "heartbeat-interval=300", "at least 5 times heartbeat-interval"),
+        ("cassandra", "phi_convict_threshold=9 parameters=[{name='a'}]", "equals"),
         ("etcd-raft", "rules.0.when=timeout<1s", "this is not a parameter"),
     ] {
         let text = read(system, sets).expect_err(sets);
