@@ -125,9 +125,12 @@ impl Process {
 
     /// Keeps what the process has printed for the trace, or copies it to the standard error.
     fn drain_stderr(&mut self, timeout: Duration) {
+        // A child that has left the process group can go on printing, so all lines share the time.
+        let start = Instant::now();
         let mut drained_bytes = 0;
         while drained_bytes < MAX_BYTES_PER_DRAIN
-            && let Ok(Line { bytes, .. }) = self.stderr.next_within(timeout)
+            && let Ok(Line { bytes, .. }) =
+                self.stderr.next_within(timeout.saturating_sub(start.elapsed()))
         {
             drained_bytes += bytes.len();
             keep_last(&mut self.stderr_tail, QUOTED_LINES, quoted(&bytes));
@@ -270,4 +273,17 @@ fn keep_last(lines: &mut VecDeque<String>, count: usize, line: String) {
         lines.pop_front();
     }
     lines.push_back(line);
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_child_that_escapes_and_keeps_printing_does_not_hold_up_the_end() {
+        // It only stops when its pipe is closed.
+        let command = "setsid sh -c \
+            'echo no greeting; while sleep 0.2; do echo >&2; done' & read line";
+        assert!(Process::start(command, &Arc::default()).is_err());
+    }
 }
