@@ -212,6 +212,7 @@ class Cluster:
             if key.islower() and not key.startswith("_") and not hasattr(Node, key)
             if isinstance(value := getattr(protocol, key), int | float | str)
         }
+        self.arguments: dict[str, Any] = {}
         self.size = 0
         self.processes: dict[int, tuple[Node, Host]] = {}
 
@@ -222,7 +223,7 @@ class Cluster:
 
         me = event["node"]
         if kind == "start":
-            self.processes[me] = self.protocol(), Host(me, self.size, event["random"], event["stored"])
+            self.processes[me] = self.protocol(**self.arguments), Host(me, self.size, event["random"], event["stored"])
         node, host = self.processes[me]
         host.now = event["now"]
 
@@ -246,9 +247,11 @@ class Cluster:
             if isinstance(self.defaults[key], int) and isinstance(value, float):
                 return {"error": f"{key} must be a whole number, like its default {self.defaults[key]}"}
             setattr(self.protocol, key, value)
+        # The constructor of a dataclass would restore the defaults.
+        self.arguments = {key: getattr(self.protocol, key) for key in init_fields(self.protocol) if key in settings}
 
         try:
-            detection = self.protocol().detection(nodes)
+            detection = self.protocol(**self.arguments).detection(nodes)
         except ValueError as error:
             return {"error": str(error)}
         match detection:
@@ -259,6 +262,16 @@ class Cluster:
             case ByProtocol(timeout):
                 return {"by_protocol": {"timeout": timeout}}
         raise TypeError(f"detection must return ByPeers, ByMonitors or ByProtocol, not {detection!r}")
+
+
+def init_fields(protocol: type[Any]) -> list[str]:
+    """The fields that the constructor takes, if this is a dataclass."""
+    if not hasattr(protocol, "__dataclass_fields__"):
+        return []
+    # Each run starts a process, so only the protocols that need this slow import should pay for it.
+    import dataclasses
+
+    return [field.name for field in dataclasses.fields(protocol) if field.init]
 
 
 def as_setting(default: float | str) -> float | str:

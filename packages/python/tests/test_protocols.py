@@ -126,6 +126,13 @@ def test_mistakes_are_explained(command: str, methods: str, change: str, error: 
     assert error in stderr_of(command, methods, change)
 
 
+def test_a_dataclass_gets_its_settings() -> None:
+    command = protocol("copies: int = 1\ndef start(self, host): assert self.copies == 2")
+    file = Path("mine.py")
+    file.write_text(file.read_text().replace("class Mine", "import dataclasses\n@dataclasses.dataclass\nclass Mine"))
+    hbsim.run("small.toml", {"topology.copies": 2}, protocol=command, replications=1)
+
+
 def test_the_random_numbers_of_the_host_are_repeatable() -> None:
     assert "error" not in stderr_of("check", "def start(self, host): host.set_timer(host.random.random())")
 
