@@ -21,6 +21,7 @@ import sys
 import traceback
 import zlib
 from collections.abc import Mapping, MutableMapping, MutableSequence, MutableSet
+from enum import Enum
 from types import SimpleNamespace, TracebackType
 from typing import Any, Literal, NamedTuple
 
@@ -244,9 +245,13 @@ class Cluster:
     def configure(self, settings: dict[str, Any], nodes: int) -> dict[str, Any]:
         self.size = nodes
         for key, value in settings.items():
-            if isinstance(self.defaults[key], int) and isinstance(value, float):
-                return {"error": f"{key} must be a whole number, like its default {self.defaults[key]}"}
-            setattr(self.protocol, key, value)
+            default = self.defaults[key]
+            if isinstance(default, int) and isinstance(value, float):
+                return {"error": f"{key} must be a whole number, like its default {default}"}
+            try:
+                setattr(self.protocol, key, type(default)(value) if isinstance(default, Enum) else value)
+            except ValueError as error:
+                return {"error": f"{key}: {error}"}
         # The constructor of a dataclass would restore the defaults.
         self.arguments = {key: getattr(self.protocol, key) for key in init_fields(self.protocol) if key in settings}
 

@@ -133,6 +133,16 @@ def test_a_dataclass_gets_its_settings() -> None:
     hbsim.run("small.toml", {"topology.copies": 2}, protocol=command, replications=1)
 
 
+@pytest.mark.parametrize(("mode", "printed"), [("slow", "<Mode.SLOW: 'slow'>"), ("odd", "'odd' is not a valid Mode")])
+def test_a_setting_stays_a_member_of_its_enum(mode: str, printed: str) -> None:
+    methods = """
+        import enum
+        mode = enum.StrEnum("Mode", "FAST SLOW").FAST
+        def start(self, host): print(repr(self.mode))
+        """
+    assert printed in stderr_of("run", methods, f"topology.mode={mode}")
+
+
 def test_the_random_numbers_of_the_host_are_repeatable() -> None:
     assert "error" not in stderr_of("check", "def start(self, host): host.set_timer(host.random.random())")
 
