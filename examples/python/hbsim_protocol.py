@@ -210,7 +210,7 @@ class Cluster:
         self.defaults = {
             key: value
             for key in dir(protocol)
-            if key.islower() and not key.startswith("_") and not hasattr(Node, key)
+            if not key.isupper() and not key.startswith("_") and not hasattr(Node, key)
             if isinstance(value := getattr(protocol, key), int | float | str)
         }
         self.arguments: dict[str, Any] = {}

@@ -143,6 +143,11 @@ def test_a_setting_stays_a_member_of_its_enum(mode: str, printed: str) -> None:
     assert printed in stderr_of("run", methods, f"topology.mode={mode}")
 
 
+def test_the_name_of_a_setting_can_contain_capitals() -> None:
+    methods = "maxMisses = 3\ndef start(self, host): print(self.maxMisses, 'misses')"
+    assert "2 misses" in stderr_of("run", methods, "topology.maxMisses=2")
+
+
 def test_the_random_numbers_of_the_host_are_repeatable() -> None:
     assert "error" not in stderr_of("check", "def start(self, host): host.set_timer(host.random.random())")
 
