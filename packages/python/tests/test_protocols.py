@@ -148,6 +148,12 @@ def test_the_name_of_a_setting_can_contain_capitals() -> None:
     assert "2 misses" in stderr_of("run", methods, "topology.maxMisses=2")
 
 
+@pytest.mark.parametrize("printed", [b"progress: starting\n", b"\xe9\n", b"error: harmless\nlater\n"])
+def test_whatever_a_protocol_prints_is_passed_on(printed: bytes, capsys: pytest.CaptureFixture[str]) -> None:
+    hbsim.run("small.toml", protocol=protocol(f"os.write(2, {printed!r})"), replications=1)
+    assert printed.decode(errors="replace") in capsys.readouterr().err
+
+
 def test_the_random_numbers_of_the_host_are_repeatable() -> None:
     assert "error" not in stderr_of("check", "def start(self, host): host.set_timer(host.random.random())")
 

@@ -18,8 +18,7 @@ from typing import NoReturn
 from tqdm import tqdm
 
 MISSED_GOAL = 1
-PROGRESS = "progress: "
-WRITTEN = "wrote "
+PROGRESS = re.compile(r"progress: ([01]\.\d{3})$")
 WARNING = "warning: "
 ERROR = "error: "
 # These lines name options and temporary files that the user has never seen.
@@ -77,6 +76,8 @@ def call(arguments: Sequence[str], *, stdin: str = "", show_progress: bool = Tru
             stdout=output_file,
             stderr=subprocess.PIPE,
             encoding="utf-8",
+            # A protocol of the user can print anything.
+            errors="replace",
             # Jupyter asks all programs for colours, but this output is read and not shown.
             env=os.environ | {"HBSIM_PROGRESS_LINES": "1", "NO_COLOR": "1"},
         ) as process:
@@ -87,6 +88,9 @@ def call(arguments: Sequence[str], *, stdin: str = "", show_progress: bool = Tru
                 raise
         if process.returncode not in (0, MISSED_GOAL):
             raise Error(error or f"the program hbsim was stopped; its exit code is {process.returncode}")
+        if error:
+            # The program has not failed, so a protocol has printed this.
+            sys.stderr.write(f"{ERROR}{error}\n")
         output_file.seek(0)
         return Output(output_file.read().decode(), missed_goal=process.returncode == MISSED_GOAL)
 
@@ -107,10 +111,10 @@ def follow(stderr: Iterable[str], show_progress: bool) -> str:
     error = ""
     with progress_bar(100, hidden=not show_progress) as bar:
         for line in stderr:
-            if error or line.startswith(ERROR):
+            if progress := PROGRESS.match(line):
+                bar.update(100 * float(progress[1]) - bar.n)
+            elif error or line.startswith(ERROR):
                 error += line
-            elif line.startswith(PROGRESS):
-                bar.update(100 * float(line.removeprefix(PROGRESS)) - bar.n)
             elif line.startswith(WARNING):
                 bar.clear()
                 warn(line.removeprefix(WARNING).rstrip())
