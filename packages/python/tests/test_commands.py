@@ -116,6 +116,14 @@ def test_a_dictionary_is_the_same_as_a_file_in_the_current_folder(folder: Path) 
     assert row.digest in command_line(*shlex.split(row.command)[1:])
 
 
+def test_the_changes_of_a_dictionary_find_files_in_the_current_folder(folder: Path) -> None:
+    (folder / "slow.txt").write_text("1500ms\n")
+    latency = {"kind": "empirical", "file": "slow.txt"}
+    scenario = tomllib.loads((folder / "small.toml").read_text())
+    assert hbsim.run(scenario, {"network.latency": latency}).detection_s_mean.item() > 3
+    assert hbsim.sweep(scenario, {"network.latency": [latency]}).detection_s_mean.item() > 3
+
+
 def test_results_have_all_tables_and_leave_no_files(folder: Path) -> None:
     results = hbsim.run("small.toml")
     assert len(results.tables["runs"]) == 10

@@ -94,6 +94,13 @@ def with_absolute_files(value: object, key: str = "") -> object:
     return value
 
 
+def with_files_of(scenarios: Iterable[Scenario], changes: Changes | None) -> Changes | None:
+    """Changes name files from the same folder as their scenarios. For dictionaries, that is the current one."""
+    if isinstance(changes, Mapping) and all(isinstance(scenario, Mapping) for scenario in scenarios):
+        return {key: with_absolute_files(value, str(key)) for key, value in changes.items()}
+    return changes
+
+
 def nested(scenario: Mapping[str, object]) -> dict[str, object]:
     """A key with dots is a key of a table: `cluster.nodes`."""
     tables = {key: value for key, value in scenario.items() if "." not in key}
