@@ -16,9 +16,10 @@ pub(crate) const CHARTS_OF_RUN: [&str; 9] = [
     "crash",
     "timeline",
 ];
-pub(crate) const CHARTS_OF_SETTINGS: [&str; 7] = [
+pub(crate) const CHARTS_OF_SETTINGS: [&str; 8] = [
     "false-positives",
     "detection",
+    "false-downtime",
     "messages",
     "bytes",
     "busiest-node",

@@ -335,10 +335,12 @@ fn heading_text(columns: &[TextColumn]) -> String {
         for TextColumn { is_numeric, heading, width, value_end, .. } in columns {
             let name = heading.iter().nth_back(from_below).map_or("", String::as_str);
             // Headings of numbers are aligned to the right. If intervals follow the numbers, the
-            // heading would then stand above the intervals, so it is aligned to the left.
+            // heading would then stand above the intervals, so it ends with the numbers if it can.
             let has_intervals = value_end != width;
             if *is_numeric && !has_intervals {
                 line += &format!("{name:>width$}{GAP}");
+            } else if *is_numeric && heading.iter().all(|line| length(line) <= *value_end) {
+                line += &format!("{:<width$}{GAP}", format!("{name:>value_end$}"));
             } else {
                 line += &format!("{name:<width$}{GAP}");
             }
@@ -359,7 +361,7 @@ fn heading_lines(heading: &str, width: usize) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for word in letters.chunk_by(is_one_word) {
         match words.last_mut() {
-            Some(last) if last == "per " => last.extend(word),
+            Some(last) if ["per ", "▸ "].contains(&last.as_str()) => last.extend(word),
             _ => words.push(String::from_iter(word)),
         }
     }

@@ -44,6 +44,9 @@ function linksToPlayground(page: string): string {
 for (const page of pages) {
   const text = followLinks(page, readFileSync(join(PROJECT, page), "utf8"));
   mkdirSync(dirname(join(BOOK, page)), { recursive: true });
-  writeFileSync(join(BOOK, page), linksToPlayground(page) + text.replace(TABLE_OF_MEANINGS, '<div class="reference">\n\n$&\n</div>\n'));
+  writeFileSync(
+    join(BOOK, page),
+    linksToPlayground(page) + text.replace(TABLE_OF_MEANINGS, '<div class="reference">\n\n$&\n</div>\n'),
+  );
 }
 writeFileSync(join(BOOK, "SUMMARY.md"), summary);

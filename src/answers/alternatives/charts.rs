@@ -21,7 +21,7 @@ use hbsim_report::chart::{
 
 use super::columns::{
     BUSIEST, BYTES, COSTS, Column, DETECTION, FAILED_PER_MONTH, FAILED_PER_RUN, FAILED_REQUESTS,
-    FALSE_POSITIVES, MESSAGES, cost_columns, harm_columns,
+    FALSE_DOWNTIME, FALSE_POSITIVES, MESSAGES, cost_columns, harm_columns, main_columns,
 };
 use super::keys::name_of;
 use super::{Alternative, Alternatives, Key, caveats};
@@ -43,11 +43,12 @@ const MAX_GRID_VALUES: usize = 24;
 const NEARLY_ALL: f64 = 0.85;
 
 /// What is drawn unless the user chooses, with the names of these charts.
-pub(super) const COLUMNS: [(&str, Column); 7] = [
+pub(super) const COLUMNS: [(&str, Column); 8] = [
     ("failed-requests", FAILED_PER_MONTH),
     ("failed-requests", FAILED_PER_RUN),
     ("false-positives", FALSE_POSITIVES),
     ("detection", DETECTION),
+    ("false-downtime", FALSE_DOWNTIME),
     ("messages", MESSAGES),
     ("bytes", BYTES),
     ("busiest-node", BUSIEST),
@@ -197,7 +198,9 @@ impl<'a> Layout<'a> {
 
         let mut columns = Vec::from_iter(harm_columns(table).first().copied());
         columns.extend(table.first_in_all_rows(&FAILED_REQUESTS));
-        columns.extend([FALSE_POSITIVES, DETECTION, MESSAGES]);
+        columns.extend([FALSE_POSITIVES, DETECTION]);
+        columns.extend(main_columns(table).into_iter().filter(|column| *column == FALSE_DOWNTIME));
+        columns.push(MESSAGES);
         // Whether the messages are spread over several nodes, instead of all passing through one.
         let spreads_messages = |one: &Alternative| {
             let Some(all) = one.value(MESSAGES.metric) else { return false };

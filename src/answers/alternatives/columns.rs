@@ -116,7 +116,7 @@ const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart);
 /// [`FALSE_POSITIVE_RATE`] without its interval, for use beside the count per run.
 const PER_NODE_DAY: Column = Column::plain(Metric::FalsePositivesPerNodeDay);
 const WRONG_OPINIONS: Column = Column::plain(Metric::WrongOpinions);
-const FALSE_DOWNTIME: Column = Column::plain(Metric::FalseDowntime);
+pub(super) const FALSE_DOWNTIME: Column = Column::plain(Metric::FalseDowntime);
 const OUT_OF_SIGHT: Column = Column::plain(Metric::OutOfSight);
 const ELECTIONS: Column = Column::plain(Metric::Elections);
 const FLAPS: Column = Column::plain(Metric::Flaps);

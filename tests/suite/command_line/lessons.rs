@@ -91,6 +91,7 @@ fn the_main_chart_follows_what_was_swept() {
         ("gc-pauses --sweep loss=0,0.1 --sweep timeout=2s,4s", "trade-off"),
         ("gc-pauses --sweep loss=0,0.1", "false-positives"),
         ("gc-pauses --sweep nodes=10,20", "false-positives"),
+        ("gc-pauses --nodes 10 --sweep probation=0s,10s", "false-downtime"),
         ("split-brain --sweep quorum=1,3", "harm"),
     ] {
         let [main, named] = [vec![], vec!["--chart", chart]].map(|choice| {

@@ -47,7 +47,8 @@ export function Explore({ link, change }: LinkProps) {
   const builtInText = builtIn.latest ? withoutNotes(builtIn.latest.text) : builtIn.failure ? "" : undefined;
   const text = link.text ?? builtInText;
   const hasChanges =
-    Boolean(link.set.length || link.in || link.nodes || link.seed) && original.latest?.data.swept.every((key) => key === "case");
+    Boolean(link.set.length || link.in || link.nodes || link.seed) &&
+    original.latest?.data.swept.every((key) => key === "case");
   const edit = (edited: string) => {
     // An added fault has a position among those of the text, and could replace a new one.
     const keepsFaults = countTables(edited) === countTables(text ?? "");
@@ -139,18 +140,18 @@ function Results({ scenario, description, written, isValid, hasFailed, link, cha
   // The grade of an exercise would push the sliders out of a laptop's window.
   const isBelowSliders = !useMedia(PHONE) && Boolean(task);
   const result = (
-          <Result asked={run}>
-            {({ report }) => (
-              <>
-                <div class="grade">
-                  {/* The task stands above, where it stays during a run. */}
-                  <Blocks blocks={report.grade.filter(({ content }) => content !== task)} />
-                </div>
-                <Headline report={{ ...report, warnings: report.warnings.filter(isNews) }} />
-                <Remarks report={report} />
-              </>
-            )}
-          </Result>
+    <Result asked={run}>
+      {({ report }) => (
+        <>
+          <div class="grade">
+            {/* The task stands above, where it stays during a run. */}
+            <Blocks blocks={report.grade.filter(({ content }) => content !== task)} />
+          </div>
+          <Headline report={{ ...report, warnings: report.warnings.filter(isNews) }} />
+          <Remarks report={report} />
+        </>
+      )}
+    </Result>
   );
   return (
     <div hidden={hasFailed}>
