@@ -44,7 +44,7 @@ pub(super) fn set_cluster_size(
 
 /// The number of nodes of each region; `None` if there are no regions, or if they are invalid,
 /// which is reported when the scenario is read.
-fn region_sizes(document: &Document) -> Option<Vec<(String, u64)>> {
+pub(super) fn region_sizes(document: &Document) -> Option<Vec<(String, u64)>> {
     let ValueKind::Table(regions) = &document.at("cluster.regions")?.kind else { return None };
     let mut sizes = Vec::new();
     for (name, entry) in regions {

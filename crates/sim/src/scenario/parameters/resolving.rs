@@ -12,6 +12,7 @@ use hbsim_base::config::{Document, Value, ValueKind, closest_match, parse_path, 
 use hbsim_base::error::{Diagnostics, Error, Misfit, MisfitCause, SourceLocation, printable};
 
 use super::{NODES, Parameter, ParameterValues, Rule, is_multiple, names, read_tables};
+use crate::scenario::cluster_size::region_sizes;
 use crate::scenario::{NODES_KEY, NotSimulated, Scenario};
 
 /// The path without steps. Looking it up converts a value to what formulas see.
@@ -54,6 +55,12 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
             values.0.insert(NODES.to_owned(), number);
         }
         set_by_user.insert(NODES.to_owned(), nodes.origin.clone());
+    } else if let Some(regions) = original.at("cluster.regions")
+        && let Some(sizes) = region_sizes(original)
+    {
+        let nodes: u64 = sizes.iter().map(|(_, size)| size).sum();
+        values.0.insert(NODES.to_owned(), FormulaValue::Number(nodes as f64));
+        set_by_user.insert(NODES.to_owned(), regions.origin.clone());
     }
     set_keys(&mut resolved, original, &parameters, &values, &set_by_user, &diagnostics);
 

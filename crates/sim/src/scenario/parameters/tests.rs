@@ -215,3 +215,9 @@ fn a_parameter_can_follow_one_with_a_space_in_its_name() {
     };
     assert_eq!(["my_ttl", "my ttl"].map(following), [r#"[("scan_every", 1.0)]"#; 2]);
 }
+
+#[test]
+fn the_size_of_a_system_is_the_sum_of_its_regions() {
+    let detection = |sets| read("redis-cluster", sets).expect(sets).topology_model().detection;
+    assert_eq!(detection("cluster={regions={a=15,b=15}}"), detection("cluster.nodes=30"));
+}
