@@ -38,7 +38,7 @@ use hbsim_base::config::{Assignment, Document, InputFiles};
 use hbsim_base::error::{Diagnostics, Error, MisfitCause, printable};
 
 use crate::scenario::{
-    DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds, is_within,
+    DETECTOR_KIND, NODES_KEY, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds, is_within,
 };
 pub use arguments::{split_axes, values_of_argument};
 pub use axis::SweepAxis;
@@ -187,8 +187,9 @@ impl Sweep {
                 settings.extend(axis.settings(index));
             }
         }
-        // Whole tables are set before their keys.
-        settings.sort_by_key(|setting| setting.steps.len());
+        // Whole tables are set before their keys. The number of nodes comes last, because it is
+        // distributed over the regions.
+        settings.sort_by_key(|setting| (setting.path() == NODES_KEY, setting.steps.len()));
         settings
     }
 

@@ -23,7 +23,7 @@ use super::arguments::values_of_argument;
 use super::cases::{NamedCase, read_cases, select_cases};
 use super::conditions::{expand_names, report_other_words};
 use super::{Setting, Sweep, SweepAxis};
-use crate::scenario::TOPOLOGY_KIND;
+use crate::scenario::{NODES_KEY, TOPOLOGY_KIND};
 
 /// The content of `[sweep]` and of the arguments, before the values of the axes are parsed.
 #[derive(Default)]
@@ -127,6 +127,7 @@ fn parse_axes(
     if !cases.is_empty() {
         axes.insert(0, SweepAxis::of_cases(cases));
     }
+    report_resized_regions(&axes, diagnostics);
     axes
 }
 
@@ -326,6 +327,17 @@ fn report_overlaps(axes: &[SweepAxis], diagnostics: &Diagnostics) {
                 );
                 diagnostics.add(&part.key, reason, Some("keep one of them".to_owned()));
             }
+        }
+    }
+}
+
+/// Reports axes with the size of one region, if the number of nodes would change that size again.
+fn report_resized_regions(axes: &[SweepAxis], diagnostics: &Diagnostics) {
+    for region in axes.iter().filter(|axis| axis.path.starts_with("cluster.regions.")) {
+        if axes.iter().any(|axis| !axis.labels_at(NODES_KEY).is_empty()) {
+            let path = printable(&region.path);
+            let reason = format!("`{path}` is swept, but `{NODES_KEY}` resizes all regions");
+            diagnostics.add(&region.key, reason, Some("keep one of them".to_owned()));
         }
     }
 }

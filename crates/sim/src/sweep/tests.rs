@@ -263,3 +263,30 @@ fn a_sweep_is_rejected_where_a_single_scenario_is_needed() {
         assert!(page.ends_with("1 error in a.toml; nothing was run"), "{page}");
     }
 }
+
+/// The labels and the scenario of the last combination, which must be valid.
+fn last_row(text: &str) -> (String, Scenario) {
+    let (document, sweep) = extract(text, &[], &[]).expect(text);
+    let last = sweep.combinations() as u32 - 1;
+    let cell = sweep.read(&document, &input_files(), last).expect(text);
+    (sweep.labels_of(cell.combination).join(","), cell.scenario.expect(text))
+}
+
+#[test]
+fn swept_nodes_are_distributed_over_swept_regions_in_any_order() {
+    let nodes = "nodes = [10, 20]";
+    let regions = "regions = [{ a = 1, b = 3 }]";
+    for [first, second] in [[nodes, regions], [regions, nodes]] {
+        let (_, scenario) = last_row(&format!("[sweep]\n{first}\n{second}"));
+        assert_eq!(scenario.cluster().members, 20, "{first}");
+    }
+}
+
+#[test]
+fn the_size_of_one_region_cannot_be_swept_with_the_number_of_nodes() {
+    for nodes in ["nodes = [10, 20]", "cases.large = { nodes = 20 }"] {
+        let sweep = format!("[sweep]\n{nodes}\n'cluster.regions.a' = [2, 3]");
+        let page = selected_positions(&sweep).expect_err(nodes);
+        assert!(page.contains("resizes all regions"), "{page}");
+    }
+}
