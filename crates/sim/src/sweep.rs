@@ -38,7 +38,8 @@ use hbsim_base::config::{Assignment, Document, InputFiles};
 use hbsim_base::error::{Diagnostics, Error, MisfitCause, printable};
 
 use crate::scenario::{
-    DETECTOR_KIND, NODES_KEY, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds, is_within,
+    DETECTOR_KIND, KindChange, NODES_KEY, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds,
+    is_within, remove_empty_tables, set_key,
 };
 pub use arguments::{split_axes, values_of_argument};
 pub use axis::SweepAxis;
@@ -233,8 +234,11 @@ impl Sweep {
         let mut combination = Combination::at(position);
         let mut unused_keys = Vec::new();
         loop {
-            let scenario =
-                self.read_and_mark_unused_axes(&unused_keys, &mut combination, base, files);
+            let mut dropped_faults = Vec::new();
+            let scenario = self.adapt(&unused_keys, combination, base, files).and_then(|change| {
+                dropped_faults = change.dropped_faults;
+                Scenario::read(&change.document, files.clone())
+            });
             if let Err(error) = &scenario {
                 // No key is left out twice, so the loop ends.
                 if let Some(path) = next_unused_key(error, &unused_keys) {
@@ -246,35 +250,35 @@ impl Sweep {
                     return Err(error.clone());
                 }
             }
+
+            // Only after the last pass, because a further pass would read the fault as the file has
+            // it, and might then keep it.
+            for fault in &dropped_faults {
+                combination.unused_axes |= self.bits_of_axes_within(fault);
+            }
             return Ok(Cell { combination, scenario, unused_keys });
         }
     }
 
-    /// Reads a combination without `unused_keys`. If its topology leaves nothing of a fault, this
-    /// marks the axes of that fault as unused.
-    fn read_and_mark_unused_axes(
+    /// The document of a combination, adapted to its kinds and without `unused_keys`.
+    fn adapt(
         &self,
         unused_keys: &[(String, Error)],
-        combination: &mut Combination,
+        combination: Combination,
         base: &Document,
         files: &InputFiles,
-    ) -> Result<Scenario, Error> {
-        let change = change_kinds(self.document(base, *combination)?, files, &self.kinds)?;
-        for fault in &change.dropped_faults {
-            combination.unused_axes |= self.bits_of_axes_within(fault);
-        }
-
-        let mut document = change.document;
+    ) -> Result<KindChange, Error> {
+        let mut change = change_kinds(self.document(base, combination)?, files, &self.kinds)?;
         for (path, _) in unused_keys {
-            let was_written = document.remove(path).is_some();
+            let was_written = change.document.remove(path).is_some();
             // The user is told what was left out. A swept key needs no such note, because its
             // column is empty in this row.
             let is_swept = self.bits_of_axes_within(path) != 0;
             if was_written && !is_swept {
-                document.left_out.push(path.clone());
+                change.document.left_out.push(path.clone());
             }
         }
-        Scenario::read(&document, files.clone())
+        Ok(change)
     }
 
     /// A bit for each axis that sweeps this key, or a key in this table.

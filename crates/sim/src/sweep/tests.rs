@@ -290,3 +290,18 @@ fn the_size_of_one_region_cannot_be_swept_with_the_number_of_nodes() {
         assert!(page.contains("resizes all regions"), "{page}");
     }
 }
+
+#[test]
+fn a_swept_fault_that_is_left_out_does_not_return_with_the_values_of_the_file() {
+    let (labels, scenario) = last_row(
+        "faults = [
+            { kind = 'crash', nodes = 'n1', at = '20s' },
+            { kind = 'pause', nodes = 'n2', at = '40s', for = '1s', scope = 'process' },
+        ]
+        [sweep]
+        topology = ['gossip']
+        'faults.0.nodes' = ['m0']
+        'faults.1.kind' = ['pause', 'crash']",
+    );
+    assert_eq!((labels.as_str(), scenario.faults.len()), ("gossip,,crash", 1));
+}
