@@ -278,6 +278,9 @@ impl Sweep {
                 change.document.left_out.push(path.clone());
             }
         }
+        if !unused_keys.is_empty() {
+            change.fit_faults(files);
+        }
         Ok(change)
     }
 

@@ -65,7 +65,7 @@ impl Variant {
         for change in &changes {
             document.set(&change.to_string())?;
         }
-        let KindChange { document, dropped_keys, dropped_faults } =
+        let KindChange { document, dropped_keys, dropped_faults, .. } =
             change_kinds(document, files, tried)?;
 
         // The new topology has dropped the keys that it does not know. If the user has set one of

@@ -23,6 +23,7 @@ use hbsim_base::config::{Assignment, Document, InputFiles};
 use hbsim_base::error::Error;
 
 use super::Scenario;
+use super::absent_roles::leave_out_absent_roles;
 use draft::{adapt, needs_timeout_detector};
 use old_settings::OldSettings;
 
@@ -44,6 +45,17 @@ pub struct KindChange {
     pub dropped_keys: Vec<String>,
     /// The paths of the faults for which the new topology has no nodes, such as `faults.0`.
     pub dropped_faults: Vec<String>,
+    has_new_topology: bool,
+}
+
+impl KindChange {
+    /// Leaves out the faults of nodes that a new topology lacks. Its nodes are only known if the
+    /// rest of the scenario is valid, so this must be repeated after a refused key is removed.
+    pub(crate) fn fit_faults(&mut self, files: &InputFiles) {
+        if self.has_new_topology {
+            self.dropped_faults.extend(leave_out_absent_roles(&mut self.document, files));
+        }
+    }
 }
 
 /// Makes the keys of a document fit the kinds that it was given. What cannot fit stays, and is
@@ -56,7 +68,12 @@ pub fn change_kinds(
     let sets_kind = document.is_given(TOPOLOGY_KIND) || document.is_given(DETECTOR_KIND);
     let tries_kinds = !tried.topologies.is_empty() || !tried.detectors.is_empty();
     if !sets_kind && !tries_kinds && !needs_timeout_detector(&document) {
-        return Ok(KindChange { document, dropped_keys: Vec::new(), dropped_faults: Vec::new() });
+        return Ok(KindChange {
+            document,
+            dropped_keys: Vec::new(),
+            dropped_faults: Vec::new(),
+            has_new_topology: false,
+        });
     }
 
     let old = OldSettings::read(&document, files)?;

@@ -305,3 +305,12 @@ fn a_swept_fault_that_is_left_out_does_not_return_with_the_values_of_the_file() 
     );
     assert_eq!((labels.as_str(), scenario.faults.len()), ("gossip,,crash", 1));
 }
+
+#[test]
+fn a_row_can_leave_out_both_a_key_and_a_fault() {
+    let text = "faults = [{ kind = 'crash', nodes = 'm0', at = '20s' }]
+        sweep = { transport = ['tcp', 'udp'], topology = ['centralized', 'gossip'] }";
+    let (mut document, sweep) = extract(text, &[], &[]).expect("it is a sweep");
+    document.set("network.rto=300ms").expect("it is a key");
+    assert_eq!(sweep.cells(&document, &input_files()).flatten().count(), 4);
+}

@@ -19,7 +19,6 @@ use hbsim_engine::topologies::TopologyConfig;
 
 use super::old_settings::{OldSettings, Timing};
 use super::{DETECTOR_KIND, KindChange, TIMEOUT_KEY, TOPOLOGY_KIND, misfits, set};
-use crate::scenario::absent_roles::leave_out_absent_roles;
 use crate::scenario::{Scenario, own_protocol, parameters};
 
 /// The keys with which a preset describes a real system. They no longer hold with another kind.
@@ -259,11 +258,14 @@ impl Draft<'_> {
     pub(super) fn finish(mut self, swept: &[String]) -> KindChange {
         self.document.notes.extend(self.note(swept));
 
-        let mut dropped_faults = Vec::new();
-        if self.has_new_topology {
-            dropped_faults = leave_out_absent_roles(&mut self.document, self.files);
-        }
-        KindChange { document: self.document, dropped_keys: self.dropped_keys, dropped_faults }
+        let mut change = KindChange {
+            document: self.document,
+            dropped_keys: self.dropped_keys,
+            dropped_faults: Vec::new(),
+            has_new_topology: self.has_new_topology,
+        };
+        change.fit_faults(self.files);
+        change
     }
 
     /// A text such as "for chen: dropped detector.misses; chose detector.margin=5s".
