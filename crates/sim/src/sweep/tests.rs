@@ -314,3 +314,11 @@ fn a_row_can_leave_out_both_a_key_and_a_fault() {
     document.set("network.rto=300ms").expect("it is a key");
     assert_eq!(sweep.cells(&document, &input_files()).flatten().count(), 4);
 }
+
+#[test]
+fn a_hierarchy_only_has_the_label_of_monitors_if_they_become_its_globals() {
+    for (globals, labels) in [("", "hierarchical,3"), ("globals = [2]", "hierarchical,,2")] {
+        let sweep = format!("[sweep]\ntopology = ['hierarchical']\nmonitors = [3]\n{globals}");
+        assert_eq!(last_row(&sweep).0, labels);
+    }
+}

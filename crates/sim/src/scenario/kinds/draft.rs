@@ -146,11 +146,13 @@ impl Draft<'_> {
         let new_kind = self.requested.text_at(TOPOLOGY_KIND).unwrap_or_default();
 
         for [old_key, new_key] in MONITOR_COUNTS {
+            let new_path = format!("topology.{new_key}");
             if has_key(&TOPOLOGIES, &old.topology, old_key)
                 && has_key(&TOPOLOGIES, new_kind, new_key)
+                && self.document.at(&new_path).is_none()
                 && let Some(entry) = self.document.remove(&format!("topology.{old_key}"))
             {
-                self.choose_if_missing(&format!("topology.{new_key}"), entry.value.kind);
+                self.choose(&new_path, entry.value.kind);
             }
         }
 
