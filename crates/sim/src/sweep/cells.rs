@@ -178,7 +178,7 @@ pub(super) fn selected_cell(
     // The error of a cell only counts if no condition excludes that cell.
     let cell = read();
     let scenario = cell.as_ref().ok().and_then(|cell| cell.scenario.as_ref().ok());
-    let values = CellValues::new(&swept, scenario).map_err(in_cell)?;
+    let values = CellValues::new(&swept, scenario, input_files).map_err(in_cell)?;
     search.look_in(&values);
 
     let diagnostics = Diagnostics::default();

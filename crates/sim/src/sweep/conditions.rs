@@ -6,7 +6,9 @@
 use std::collections::BTreeSet;
 
 use hbsim_base::config::formula::{Formula, FormulaError, FormulaPath, FormulaValue, PathLookup};
-use hbsim_base::config::{Document, ValueType, closest_match, parse_path, without_item_numbers};
+use hbsim_base::config::{
+    DefaultValue, Document, InputFiles, ValueType, closest_match, parse_path, without_item_numbers,
+};
 use hbsim_base::error::{Diagnostics, Error, printable};
 
 use super::{Combination, Sweep, SweepAxis};
@@ -123,18 +125,22 @@ pub(super) struct CellValues<'a> {
     swept: &'a SweptValues<'a>,
     /// The scenario, and its keys with all defaults. `None` if the cell is invalid or impossible.
     resolved: Option<(&'a Scenario, toml::Value)>,
+    files: &'a InputFiles,
 }
 
 impl<'a> CellValues<'a> {
     pub(super) fn new(
         swept: &'a SweptValues<'a>,
         scenario: Option<&'a Scenario>,
+        files: &'a InputFiles,
     ) -> Result<CellValues<'a>, Error> {
-        let Some(scenario) = scenario else { return Ok(CellValues { swept, resolved: None }) };
+        let Some(scenario) = scenario else {
+            return Ok(CellValues { swept, resolved: None, files });
+        };
         let keys = toml::Value::try_from(scenario).map_err(|error| {
             Error::system(format!("the scenario cannot be written as TOML: {error}"))
         })?;
-        Ok(CellValues { swept, resolved: Some((scenario, keys)) })
+        Ok(CellValues { swept, resolved: Some((scenario, keys)), files })
     }
 
     /// The keys of a valid cell.
@@ -158,6 +164,28 @@ impl<'a> CellValues<'a> {
         Ok(result == Some(false))
     }
 
+    /// The default of a key that the resolved scenario leaves out, if the key applies to this cell.
+    fn omitted_default(&self, steps: &[String]) -> Option<FormulaValue> {
+        let (scenario, keys) = self.resolved.as_ref()?;
+        let (_, table) = steps.split_last()?;
+        // A table that is missing, such as `[clients]`, has no defaults.
+        keys.lookup(table)?;
+
+        let path = steps.join(".");
+        let declared_path = without_item_numbers(&path);
+        let key = ALL_KEYS.iter().find(|key| {
+            key.path() == declared_path && key.kind.is_none_or(|kind| has_kind(keys, table, kind))
+        })?;
+        let default = fixed_default(&key.declaration.default)?;
+
+        // Only reading tells whether a key applies. For example, `connection` needs TCP.
+        let mut document = Document::parse("", &scenario.to_resolved_toml().ok()?).ok()?;
+        document.set(&format!("{path}={default}")).ok()?;
+        let is_refused = Scenario::read(&document, self.files.clone())
+            .is_err_and(|error| error.misfits().any(|misfit| misfit.path == path));
+        if is_refused { None } else { default.lookup(&[]) }
+    }
+
     fn parameter(&self, steps: &[String]) -> Option<&Parameter> {
         let (scenario, _) = self.resolved.as_ref()?;
         scenario.parameters.iter().find(|parameter| parameter.name == steps.join("."))
@@ -178,10 +206,30 @@ impl PathLookup for CellValues<'_> {
             (SweepAxis::CASE_COLUMN, _) => written(),
             // A cluster with regions does not have this key.
             (NODES_KEY, _) => Some(FormulaValue::Number(scenario.cluster().members.into())),
-            // The latency `"100ms"` has become a table, and a `p99` may have become a `sigma`.
+            // The latency `"100ms"` has become a table.
+            _ if has_kind(keys, steps, "constant") => lookup_in(keys, steps, "value"),
+            // Other short forms have become tables, too, and a `p99` may have become a `sigma`.
             (_, table @ Some(FormulaValue::Compound(_))) => written().or(table),
-            (_, None) => self.swept.lookup(steps),
+            (_, None) => self.swept.lookup(steps).or_else(|| self.omitted_default(steps)),
             (_, value) => value,
         }
+    }
+}
+
+fn lookup_in(keys: &toml::Value, table: &[String], name: &str) -> Option<FormulaValue> {
+    keys.lookup(&[table, &[name.to_owned()]].concat())
+}
+
+fn has_kind(keys: &toml::Value, table: &[String], kind: &str) -> bool {
+    matches!(lookup_in(keys, table, "kind"), Some(FormulaValue::Text(text)) if text == kind)
+}
+
+/// A default that does not depend on other keys.
+fn fixed_default(default: &DefaultValue) -> Option<toml::Value> {
+    match default {
+        DefaultValue::Value(value) => toml::Value::try_from(value).ok(),
+        // An optional key declares such a default as TOML between backticks.
+        DefaultValue::Computed(text) => text.strip_prefix('`')?.strip_suffix('`')?.parse().ok(),
+        DefaultValue::Required | DefaultValue::None => None,
     }
 }

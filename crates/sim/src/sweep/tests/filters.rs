@@ -176,6 +176,16 @@ fn a_condition_has_the_names_and_values_of_the_sweep() {
         ("topology = ['peers']\nobservers = [2, 'all']", "observers != 'all'", &[0]),
         ("cases = { a = {}, b = { loss = 0.1 } }", "case == 'b'", &[1]),
         ("cases = { a = {}, b = { loss = 0.1 } }", "loss == 0", &[0]),
+        // Defaults count, even those that a resolved scenario leaves out.
+        ("cases = { a = {}, b = { startup = '10s' } }", "startup > 5s", &[1]),
+        (
+            "cases = { a = {}, b = { heartbeats_by = 'application' } }",
+            "heartbeats_by == 'application'",
+            &[1],
+        ),
+        ("timeout = ['2s', '4s']", "timeout > 3000 * latency", &[1]),
+        // UDP has no connections, and so no default for them.
+        ("transport = ['tcp', 'udp']", "connection == 'per-request'", &[1]),
     ] {
         let sweep = format!("[sweep]\n{axes}\nwhere = \"{condition}\"");
         assert_eq!(selected_positions(&sweep).as_deref(), Ok(selected), "{sweep}");
