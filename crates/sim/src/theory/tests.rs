@@ -287,3 +287,52 @@ fn rates_of_wrong_opinions_with_probes() {
         assert_rate(&text(PULL, "kind = 'misses'", "1ms", &more), 0.1 / (1110.0 + until_alive));
     }
 }
+
+/// A heartbeat every second and a timeout of 3.5 s, with changes that are separated by spaces.
+fn changed(changes: &str) -> Scenario {
+    let text = "duration = '1m'\nreplications = 1\ncluster.nodes = 10
+        topology = { kind = 'centralized', interval = '1s' }
+        detector = { kind = 'timeout', timeout = '3.5s' }
+        faults = [{ kind = 'crash', nodes = 'n1', at = { between = ['20s', '30s'] } }]";
+    let mut document = Document::parse("theory.toml", text).expect("it is TOML");
+    for change in changes.split_whitespace() {
+        document.set(change).expect(change);
+    }
+    Scenario::read(&document, FileLoader::default())
+        .unwrap_or_else(|error| panic!("{changes}\n{error}"))
+}
+
+/// The claim whose description has these words.
+fn claim(scenario: &Scenario, runs: &[RunRecord], words: &str) -> TheoryClaim {
+    let mut claims = theory_claims(scenario, runs).into_iter();
+    claims.find(|claim| claim.description.contains(words)).expect(words)
+}
+
+/// A scenario in which a claim has a formula, the change that ends this, and the reason.
+#[test]
+fn a_formula_that_does_not_apply_gives_way_to_the_reason() {
+    for (base, change, reason) in [
+        ("network.loss=0.3 warmup=10s", "warmup=0s", "first timeout"),
+        ("network.loss=0.3 duration=2m", "duration=40s", "first timeout"),
+    ] {
+        let has_reason = |changes: &str| {
+            theory_claims(&changed(changes), &[]).iter().any(|claim| match &claim.value {
+                PredictedValue::Unknown(why) => why.contains(reason),
+                _ => false,
+            })
+        };
+        assert!(!has_reason(base), "{base}");
+        assert!(has_reason(&format!("{base} {change}")), "{base} {change}");
+    }
+}
+
+#[test]
+fn wrong_opinions_may_be_fewer_by_those_of_the_first_timeout() {
+    let total = |changes| claim(&changed(changes), &[], "in these runs");
+    assert_eq!(total("network.loss=0.3 duration=2m warmup=10s").tolerance, 0.0);
+
+    let TheoryClaim { value, tolerance, .. } = total("network.loss=0.3 duration=2m");
+    let by_hand = 10.0 * ((120.0 - 3.501) * 0.7 * 0.027 + (0.027 + 0.0081) / 2.0);
+    let error = value.number().expect("there is a formula") - by_hand;
+    assert!(error < tolerance && tolerance < 2.0 * error, "{error}, {tolerance}");
+}

@@ -21,6 +21,10 @@ use crate::scenario::Scenario;
 
 const SECONDS_PER_DAY: f64 = 86_400.0;
 
+/// The formulas are for the long term. They are not used if the first timeout of a run takes more
+/// than this share of the measured time.
+const MAX_START_SHARE: f64 = 0.05;
+
 /// The wrong opinions of one observer about one live node.
 struct WrongOpinions {
     /// The mean time from one to the next, in seconds; infinite if there are none.
@@ -34,7 +38,17 @@ struct WrongOpinions {
 /// The number of wrong opinions of one observer about one live node per day, if there is a
 /// formula.
 pub fn wrong_opinions_per_pair_day(scenario: &Scenario) -> Option<f64> {
-    WrongOpinions::of(scenario).ok().map(|opinions| SECONDS_PER_DAY / opinions.recurrence_s)
+    let opinions = WrongOpinions::of(scenario, &observer_of(scenario).ok()?).ok()?;
+    Some(SECONDS_PER_DAY / opinions.recurrence_s)
+}
+
+/// The observer whose opinions are counted, or why there is no formula.
+fn observer_of(scenario: &Scenario) -> Result<Observer<'_>, String> {
+    let topology = scenario.topology_model();
+    match topology.detection {
+        DetectionModel::Observers { .. } => Observer::of(scenario),
+        _ => Err(topology.no_false_positive_formula.to_owned()),
+    }
 }
 
 /// Claims about wrong opinions and false positives in these runs, or in the planned ones if there
@@ -49,17 +63,28 @@ pub(super) fn false_positive_claims(
     };
     let total =
         measured_claim("wrong opinions in these runs", ValueUnit::Number, Metric::WrongOpinions);
-    let WrongOpinions { recurrence_s, formula, numbers } = match WrongOpinions::of(scenario) {
-        Ok(opinions) => opinions,
+    let observer = match observer_of(scenario) {
+        Ok(observer) => observer,
         Err(why) => return vec![total.unknown(why)],
     };
+    let WrongOpinions { recurrence_s, formula, numbers } =
+        match WrongOpinions::of(scenario, &observer) {
+            Ok(opinions) => opinions,
+            Err(why) => return vec![total.unknown(why)],
+        };
     if recurrence_s.is_infinite() {
         return vec![total.with_value(formula, numbers, PredictedValue::Exactly(0.0))];
     }
 
+    let counted_s = (scenario.duration - scenario.warmup).seconds();
+    let start_share = measured_start_s(scenario, &observer) / counted_s;
+    if start_share > MAX_START_SHARE {
+        let why = "none can begin in the first timeout of a run; set a longer warmup";
+        return vec![total.unknown(why)];
+    }
+
     let cluster = scenario.cluster();
     let observers = scenario.topology_model().cost.watches;
-    let counted_s = (scenario.duration - scenario.warmup).seconds();
     let is_only_planned = records.is_empty();
     let (runs, pairs) = if is_only_planned {
         (f64::from(scenario.replications), f64::from(cluster.members) * observers)
@@ -76,7 +101,7 @@ pub(super) fn false_positive_claims(
     // Wrong opinions of several observers at once are one false positive, or none without a quorum.
     let exact_or_limit =
         if observers > 1.0 { PredictedValue::AtMost } else { PredictedValue::Exactly };
-    vec![
+    let mut claims = vec![
         measured_claim(
             "time between wrong opinions",
             ValueUnit::Seconds,
@@ -104,18 +129,25 @@ pub(super) fn false_positive_claims(
             format!("{} × 86,400 s / {}", format_number(observers), format_seconds(recurrence_s)),
             exact_or_limit(observers * SECONDS_PER_DAY / recurrence_s),
         ),
-    ]
+    ];
+    for claim in &mut claims {
+        claim.tolerance = claim.value.number().unwrap_or(0.0) * start_share / (1.0 - start_share);
+    }
+    claims
+}
+
+/// How much of the first timeout of a run lies after the warm-up.
+fn measured_start_s(scenario: &Scenario, observer: &Observer<'_>) -> f64 {
+    let first_timeout_s = observer.latency.mean
+        + observer.timeout.max
+        + observer.check_interval
+        + observer.confirmation;
+    (first_timeout_s - scenario.warmup.seconds()).max(0.0)
 }
 
 impl WrongOpinions {
     /// The wrong opinions in a scenario, or why there is no formula.
-    fn of(scenario: &Scenario) -> Result<WrongOpinions, String> {
-        let topology = scenario.topology_model();
-        if !matches!(topology.detection, DetectionModel::Observers { .. }) {
-            return Err(topology.no_false_positive_formula.to_owned());
-        }
-
-        let observer = Observer::of(scenario)?;
+    fn of(scenario: &Scenario, observer: &Observer<'_>) -> Result<WrongOpinions, String> {
         let nodes_restart =
             scenario.faults.iter().any(|fault| fault.crash_profile().min_duration.is_some());
         if nodes_restart {
@@ -131,14 +163,14 @@ impl WrongOpinions {
             });
         }
 
-        if let Some(why) = obstacle(scenario, &observer) {
+        if let Some(why) = obstacle(scenario, observer) {
             return Err(why.to_owned());
         }
 
         match (scenario.heartbeat_timing().probe_timeout, &scenario.detector.kind) {
-            (None, _) => Ok(WrongOpinions::by_heartbeats(scenario, &observer)),
+            (None, _) => Ok(WrongOpinions::by_heartbeats(scenario, observer)),
             (Some(_), DetectorKind::Misses(misses)) => {
-                WrongOpinions::by_probes(scenario, &observer, misses)
+                WrongOpinions::by_probes(scenario, observer, misses)
             }
             (Some(_), DetectorKind::Unanswered(_)) => {
                 Err("a later reply can end the timeout".to_owned())
