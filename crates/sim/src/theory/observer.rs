@@ -141,6 +141,13 @@ impl Observer<'_> {
         self.loss == 0.0 && self.earliest().value + ROUNDING_ERROR >= self.latency.max
     }
 
+    /// Whether the timeout that starts with the run may expire before any heartbeat has arrived.
+    pub(super) fn may_miss_first_heartbeat(&self) -> bool {
+        let is_probed = self.scenario.heartbeat_timing().probe_timeout.is_some();
+        let latencies = if is_probed { 2.0 } else { 1.0 };
+        self.gap.max + latencies * self.latency.max > self.timeout.min + self.confirmation
+    }
+
     /// The time from the sending of the last heartbeat to the start of the timeout. It is negative
     /// if the timeout starts with a probe, which is sent one latency before its reply.
     ///

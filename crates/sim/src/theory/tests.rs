@@ -314,6 +314,7 @@ fn a_formula_that_does_not_apply_gives_way_to_the_reason() {
     for (base, change, reason) in [
         ("network.loss=0.3 warmup=10s", "warmup=0s", "first timeout"),
         ("network.loss=0.3 duration=2m", "duration=40s", "first timeout"),
+        ("network.latency=4s warmup=10s", "warmup=0s", "first heartbeat"),
     ] {
         let has_reason = |changes: &str| {
             theory_claims(&changed(changes), &[]).iter().any(|claim| match &claim.value {

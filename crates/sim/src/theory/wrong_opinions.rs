@@ -72,6 +72,10 @@ pub(super) fn false_positive_claims(
             Ok(opinions) => opinions,
             Err(why) => return vec![total.unknown(why)],
         };
+    if measured_start_s(scenario, &observer) > 0.0 && observer.may_miss_first_heartbeat() {
+        let why = "the first heartbeat of a run may arrive after the timeout; set a longer warmup";
+        return vec![total.unknown(why)];
+    }
     if recurrence_s.is_infinite() {
         return vec![total.with_value(formula, numbers, PredictedValue::Exactly(0.0))];
     }
