@@ -19,7 +19,7 @@ mod tests;
 mod timeout;
 mod wrong_opinions;
 
-use hbsim_engine::metrics::RunRecord;
+use hbsim_engine::metrics::{DetectedBy, RunRecord};
 use hbsim_engine::protocol::Latency;
 
 use crate::scenario::Scenario;
@@ -28,11 +28,20 @@ pub use claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 pub use prediction::{Prediction, timeout_range};
 pub use wrong_opinions::wrong_opinions_per_pair_day;
 
-/// All claims about a scenario. The runs, if there are any, only tell how long nodes were up.
+/// All claims about a scenario. The runs, if there are any, only tell how long nodes were up,
+/// and whether they can be compared with a claim.
 pub fn theory_claims(scenario: &Scenario, records: &[RunRecord]) -> Vec<TheoryClaim> {
     let mut claims = vec![messages::messages_per_second(scenario, up_share(scenario, records))];
     match detection::detection_claims(scenario) {
-        Ok(times) => claims.extend(times),
+        Ok([earliest, mut mean, latest]) => {
+            if let Some(Observable::ShortestDetection(detected_by)) = earliest.observable
+                && has_cut_off_detections(records, detected_by)
+            {
+                mean.not_comparable =
+                    Some("some runs ended before a crash was detected".to_owned());
+            }
+            claims.extend([earliest, mean, latest]);
+        }
         Err(why) => claims.push(
             TheoryClaim::of(ClaimTopic::Detection, "detection time", ValueUnit::Seconds)
                 .unknown(why),
@@ -62,6 +71,13 @@ pub fn messages_while_all_are_up(scenario: &Scenario, records: &[RunRecord]) -> 
     // The formula is only trusted if it explains what was measured.
     let explains_runs = measured.max(with_crashes) < NOTICEABLE * measured.min(with_crashes);
     (explains_runs && with_all > NOTICEABLE * measured).then_some(with_all)
+}
+
+/// Whether some crashes came too late in their run to have a detection time. Slow detections are
+/// cut off more often than fast ones, so the mean of the rest is too low.
+fn has_cut_off_detections(records: &[RunRecord], detected_by: DetectedBy) -> bool {
+    let samples = detected_by.samples(records);
+    records.iter().zip(samples).any(|(run, times)| times.len() < run.crashes_to_detect().count())
 }
 
 /// The mean share of members that are up, provided that no watched monitor crashes.

@@ -120,7 +120,7 @@ impl RunRecord {
 
     /// The crashes of nodes that were not marked down already. The others would pull every
     /// detection time towards zero, so that a detector with more false positives would seem faster.
-    pub(crate) fn crashes_to_detect(&self) -> impl Iterator<Item = &CrashRecord> {
+    pub fn crashes_to_detect(&self) -> impl Iterator<Item = &CrashRecord> {
         self.outcome.crashes.iter().filter(|crash| !crash.already_declared)
     }
 

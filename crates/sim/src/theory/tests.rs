@@ -1,8 +1,10 @@
 //! Compares the formulas with values that were calculated by hand or published.
 
 use hbsim_base::config::{Document, FileLoader};
+use hbsim_engine::control::RunControl;
 
 use super::*;
+use crate::single_run::run_alone;
 
 fn scenario(text: &str) -> Scenario {
     let document =
@@ -336,4 +338,14 @@ fn wrong_opinions_may_be_fewer_by_those_of_the_first_timeout() {
     let by_hand = 10.0 * ((120.0 - 3.501) * 0.7 * 0.027 + (0.027 + 0.0081) / 2.0);
     let error = value.number().expect("there is a formula") - by_hand;
     assert!(error < tolerance && tolerance < 2.0 * error, "{error}, {tolerance}");
+}
+
+#[test]
+fn the_mean_is_not_compared_if_the_end_of_a_run_cuts_off_a_detection() {
+    for (crash, is_compared) in [("faults.0.at=50s", true), ("faults.0.at=59s", false)] {
+        let scenario = changed(crash);
+        let run = run_alone(&scenario, 0, &RunControl::default()).expect("nothing stops it");
+        let mean = claim(&scenario, &[run], "on average");
+        assert_eq!(mean.not_comparable.is_none(), is_compared, "{crash}");
+    }
 }
