@@ -35,6 +35,16 @@ impl HeartbeatGap {
             return Err("the time between two probes depends on how they fail");
         }
 
+        // A reply takes two latencies, and a handshake two more.
+        let latencies = if scenario.has_handshakes() { 4.0 } else { 2.0 };
+        let reply_time = latency_range(scenario).times(latencies);
+        let connections = scenario.network.connections();
+        if connections.gives_up_on_late_reply
+            && reply_time.max > connections.reconnect_after.seconds()
+        {
+            return Err("a late reply may end the connection");
+        }
+
         if schedule.schedule == IntervalMode::FixedRate {
             if jitter_range > 1.0 {
                 return Err("jitter may be so large that two heartbeats are sent at once");
@@ -47,15 +57,16 @@ impl HeartbeatGap {
             return Ok(HeartbeatGap::new(interval, limits, variance));
         }
 
-        // With a fixed delay, the interval begins when the previous heartbeat is complete. A reply
-        // takes two latencies, and a handshake two more.
+        // With a fixed delay, the interval begins when the previous heartbeat is complete.
         let wait_for_reply = match topology.next_heartbeat_waits_for {
             WaitsFor::Nothing => MinMeanMax::constant(0.0),
             WaitsFor::Reply(_) if scenario.network.can_lose_messages() => {
                 return Err("after a lost message, the next heartbeat is later");
             }
-            WaitsFor::Reply(_) if scenario.has_handshakes() => latency_range(scenario).times(4.0),
-            WaitsFor::Reply(_) => latency_range(scenario).times(2.0),
+            WaitsFor::Reply(limit) if reply_time.max > limit.seconds() => {
+                return Err("the next heartbeat does not wait for a late reply");
+            }
+            WaitsFor::Reply(_) => reply_time,
             WaitsFor::ReplyTimeout(timeout) => MinMeanMax::constant(timeout.seconds()),
             WaitsFor::Unknown => {
                 return Err("heartbeats are not sent at a fixed interval");

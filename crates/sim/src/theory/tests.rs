@@ -317,6 +317,18 @@ fn a_formula_that_does_not_apply_gives_way_to_the_reason() {
         ("network.loss=0.3 warmup=10s", "warmup=0s", "first timeout"),
         ("network.loss=0.3 duration=2m", "duration=40s", "first timeout"),
         ("network.latency=4s warmup=10s", "warmup=0s", "first heartbeat"),
+        (
+            "topology.acknowledge=true network.transport=tcp network.reconnect_on=late-reply \
+             network.reconnect_after=500ms",
+            "network.latency=300ms",
+            "late reply",
+        ),
+        (
+            "topology.acknowledge=true topology.schedule=fixed-delay topology.ack_timeout=500ms",
+            "network.latency=800ms",
+            "late reply",
+        ),
+        ("topology.kind=pull topology.schedule=fixed-delay", "network.latency=800ms", "late reply"),
     ] {
         let has_reason = |changes: &str| {
             theory_claims(&changed(changes), &[]).iter().any(|claim| match &claim.value {
