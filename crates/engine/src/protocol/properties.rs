@@ -68,7 +68,7 @@ pub struct Heartbeats {
     pub are_one_way: bool,
     /// Whether a heartbeat after the deadline is too late, even if no check has noticed the silence
     /// yet.
-    pub(crate) expiry_is_final: bool,
+    pub expiry_is_final: bool,
 }
 
 /// How a node behaves when it is slow, pauses or leaves.

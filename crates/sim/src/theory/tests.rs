@@ -329,6 +329,16 @@ fn a_formula_that_does_not_apply_gives_way_to_the_reason() {
             "late reply",
         ),
         ("topology.kind=pull topology.schedule=fixed-delay", "network.latency=800ms", "late reply"),
+        (
+            "network.loss=0.3 warmup=10s topology.acknowledge=true detector.check.every=5s",
+            "topology.expiry_is_final=true",
+            "is refused",
+        ),
+        (
+            "network.loss=0.3 warmup=10s topology.acknowledge=true verdict.confirm_after=2s",
+            "topology.expiry_is_final=true",
+            "is refused",
+        ),
     ] {
         let has_reason = |changes: &str| {
             theory_claims(&changed(changes), &[]).iter().any(|claim| match &claim.value {

@@ -264,6 +264,10 @@ fn obstacle(scenario: &Scenario, observer: &Observer<'_>) -> Option<&'static str
         Some("bursts of loss hit both the probes and their replies")
     } else if observer.wait_after_tick().is_some() {
         Some("ticks and checks happen at fixed times")
+    } else if scenario.topology_properties().heartbeats.expiry_is_final
+        && observer.check_interval + observer.confirmation > 0.0
+    {
+        Some("a heartbeat between the timeout and the verdict is refused")
     } else if counts_from_sending && observer.latency.max > observer.timeout.min {
         Some("a heartbeat may arrive after its timeout")
     } else if observer.timeout.max > MAX_INTERVALS * observer.gap.mean {
