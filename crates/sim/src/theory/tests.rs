@@ -371,3 +371,19 @@ fn the_mean_is_not_compared_if_the_end_of_a_run_cuts_off_a_detection() {
         assert_eq!(mean.not_comparable.is_none(), is_compared, "{crash}");
     }
 }
+
+#[test]
+fn longer_gaps_and_packet_loss_lower_the_utilisation() {
+    for (changes, utilisation) in [
+        ("", PredictedValue::Exactly(1.25)),
+        ("network.loss=0.3", PredictedValue::AtMost(1.25)),
+        (
+            "topology.schedule=fixed-delay topology.jitter=[0.25,0.75]",
+            PredictedValue::Exactly(1.25 / 1.5),
+        ),
+    ] {
+        let scenario = changed(&format!("cluster.capacity.per_message=125ms {changes}"));
+        assert_eq!(claim(&scenario, &[], "utilisation").value, utilisation, "{changes}");
+        assert_eq!(is_overloaded(&scenario), utilisation.number() > Some(1.0), "{changes}");
+    }
+}
