@@ -23,8 +23,9 @@ pub(super) fn detection_claims(scenario: &Scenario) -> Result<[TheoryClaim; 3], 
             decided_by_observers(scenario, observers, quorum, independent_phases)?
         }
         DetectionModel::Reports { interval, waits_for_next } => {
-            let max_wait = if waits_for_next { interval.seconds() } else { 0.0 };
-            decided_after_report(&Observer::of(scenario)?, max_wait)
+            let period = if waits_for_next { interval.seconds() } else { 0.0 };
+            let intervals_per_report = period / scenario.heartbeat_timing().interval.seconds();
+            decided_after_report(&Observer::of(scenario)?, intervals_per_report)
         }
         DetectionModel::Probes { others, round_robin, suspicion_timeout, .. } => {
             let probed = ProbedMembers { count: others, round_robin };
@@ -116,10 +117,13 @@ fn decided_by_observers(
     Ok(claims_with_wait(&observer, "latency of a vote", wait_s, mean_accuracy))
 }
 
-/// The claims if an observer reports the crash to another node after at most `max_wait` seconds.
-fn decided_after_report(observer: &Observer<'_>, max_wait: f64) -> [TheoryClaim; 3] {
+/// The claims if an observer reports the crash to another node. `intervals_per_report` is 0 if it
+/// does so at once.
+fn decided_after_report(observer: &Observer<'_>, intervals_per_report: f64) -> [TheoryClaim; 3] {
+    // Reports have the same jitter as heartbeats, in proportion to their interval.
+    let max_wait = intervals_per_report * observer.gap.max;
     let mut wait_s = observer.latency;
-    wait_s.mean += max_wait / 2.0;
+    wait_s.mean += intervals_per_report * observer.gap.mean_age;
     // Any number of reports in a row can be lost, so with packet loss the wait has no maximum.
     wait_s.max += if observer.loss > 0.0 { f64::INFINITY } else { max_wait };
 

@@ -387,3 +387,14 @@ fn longer_gaps_and_packet_loss_lower_the_utilisation() {
         assert_eq!(is_overloaded(&scenario), utilisation.number() > Some(1.0), "{changes}");
     }
 }
+
+#[test]
+fn periodic_reports_have_jitter_too() {
+    let topology = "kind = 'hierarchical', interval = '1s', jitter = [-0.25, 0.25], \
+        uplink = { report = 'periodic', interval = '5s' }";
+    let age = (1.0 + 2.0 * 0.25 / 12.0) / 2.0;
+    assert_detection_times(
+        &text(topology, "kind = 'timeout', timeout = '3s'", "0s", ""),
+        [1.5, 3.0 - age + 5.0 * age, 3.0 + 5.0 * 1.5],
+    );
+}
