@@ -13,7 +13,7 @@ use hbsim_engine::topologies::DetectionModel;
 use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 use super::observer::Observer;
 use super::swim::ProbedMembers;
-use super::{MinMeanMax, leader, swim};
+use super::{MinMeanMax, leader, may_restart_within, swim};
 use crate::scenario::Scenario;
 
 /// The minimum, the mean and the maximum detection time, or why they are unknown.
@@ -37,6 +37,9 @@ pub(super) fn detection_claims(scenario: &Scenario) -> Result<[TheoryClaim; 3], 
         DetectionModel::Unknown(why) => return Err(why.to_owned()),
     };
 
+    if latest.value.number().is_some_and(|latest_s| may_restart_within(scenario, latest_s)) {
+        return Err("nodes may restart before their crash is detected".to_owned());
+    }
     if scenario.network.default.latency.quantile(1.0).is_infinite()
         && !maximum_ignores_latency(scenario)
     {

@@ -17,7 +17,7 @@ use hbsim_engine::topologies::Phase;
 use super::heartbeat_gap::HeartbeatGap;
 use super::sum::Sum;
 use super::timeout::{TimeoutModel, TimeoutStart};
-use super::{MinMeanMax, expected_crashes, latency_range, may_restart_within};
+use super::{MinMeanMax, expected_crashes, latency_range};
 use crate::scenario::{Scenario, steady_heartbeats};
 
 /// The parts of the detection time of one observer, in seconds:
@@ -330,9 +330,6 @@ impl Observer<'_> {
 
         if scenario.load().is_some() && !scenario.faults.is_empty() {
             return Some("a backlog of requests may delay replies".to_owned());
-        }
-        if may_restart_within(scenario, self.latest().value) {
-            return Some("nodes may restart before their crash is detected".to_owned());
         }
 
         if self.may_reach_verdict_limit() {

@@ -60,6 +60,12 @@ pub(super) fn detection_claims(
 
 /// Why the detection time has no formula, if that is so.
 fn obstacle(scenario: &Scenario, longest_suspicion_s: f64) -> Option<String> {
+    /// The wait for the first probe has no maximum. But after so many intervals, a probe has failed
+    /// for all but one crash in e¹⁰, or 22,000.
+    const INTERVALS_UNTIL_SUSPICION: f64 = 11.0;
+
+    let interval = scenario.heartbeat_timing().interval.seconds();
+    let longest_detection_s = INTERVALS_UNTIL_SUSPICION * interval + longest_suspicion_s;
     let network = &scenario.network;
     let longest_round_trip = 2.0 * latency_range(scenario).max;
     let disturbing_fault = scenario
@@ -69,7 +75,7 @@ fn obstacle(scenario: &Scenario, longest_suspicion_s: f64) -> Option<String> {
 
     let why = if network.can_lose_messages() {
         "with packet loss, a node may be suspected before it crashes"
-    } else if longest_round_trip > scenario.heartbeat_timing().interval.seconds() {
+    } else if longest_round_trip > interval {
         "a reply may take longer than an interval, so a node may be suspected before it crashes"
     } else if network.has_special_links()
         || network.default.is_tcp()
@@ -78,7 +84,7 @@ fn obstacle(scenario: &Scenario, longest_suspicion_s: f64) -> Option<String> {
         "links differ, or messages wait for each other"
     } else if !scenario.topology_model().heartbeat_schedule.is_fixed_rate_in_random_phase() {
         "members do not probe at a fixed interval with random phases"
-    } else if may_restart_within(scenario, longest_suspicion_s) {
+    } else if may_restart_within(scenario, longest_detection_s) {
         "nodes may restart before their crash is detected"
     } else if let Some(fault) = disturbing_fault {
         &format!("a fault of kind {} may change which messages arrive", fault.kind())

@@ -339,6 +339,21 @@ fn a_formula_that_does_not_apply_gives_way_to_the_reason() {
             "topology.expiry_is_final=true",
             "is refused",
         ),
+        (
+            "topology.kind=hierarchical faults.0.for=4s",
+            "topology.uplink={report='periodic',interval='5s'}",
+            "may restart",
+        ),
+        (
+            "topology.kind=swim topology.lifeguard=false faults.0.for=20s",
+            "faults.0.for=5.2s",
+            "may restart",
+        ),
+        (
+            "topology.kind=leader topology.election_timeout=['3s','6s'] faults.0.nodes=leader",
+            "faults.0.for=3.5s",
+            "may restart",
+        ),
     ] {
         let has_reason = |changes: &str| {
             theory_claims(&changed(changes), &[]).iter().any(|claim| match &claim.value {
