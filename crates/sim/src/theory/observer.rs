@@ -96,6 +96,11 @@ impl Observer<'_> {
             return Err("heartbeats that were lost long before the crash may still count");
         }
 
+        let mut crashes = self.scenario.faults.iter().filter(|fault| fault.is_crash());
+        if let Some(why) = crashes.find_map(|crash| self.crash_time_obstacle(crash)) {
+            return Err(why);
+        }
+
         // A heartbeat is as good as lost if its timeout has expired when it arrives.
         let mut loss = self.loss;
         if self.scenario.detector.timestamp == HeartbeatTimestamp::Sent
@@ -235,6 +240,30 @@ impl Observer<'_> {
         // The waits go from `shortest` to `shortest + period − step`, and are equally likely.
         let shortest = step - offset;
         Some(Span::from_nanos(shortest + (period - step) / 2).seconds())
+    }
+
+    /// Why the time of a crash prevents a formula for the mean, if it does.
+    fn crash_time_obstacle(&self, crash: &FaultConfig) -> Option<&'static str> {
+        /// If crashes are spread over so many periods, one unusual period hardly changes the mean.
+        const MANY_PERIODS: f64 = 10.0;
+
+        let window = crash.crash_profile().start_window;
+        let is_short_for = |period_s: f64| window.seconds() < MANY_PERIODS * period_s;
+        let earliest_s = crash.timing()?.latest_start().seconds() - window.seconds();
+        if earliest_s < self.gap.max && is_short_for(self.gap.max) {
+            return Some("a node may crash before its first heartbeat");
+        }
+
+        let period = match self.scenario.detector.check {
+            CheckSchedule::Scan { interval, phase: Some(_) } => interval,
+            CheckSchedule::Bucket(width) => width,
+            CheckSchedule::Scan { phase: None, .. } | CheckSchedule::Timer => return None,
+        };
+        let has_whole_periods = window >= period && window.nanos().is_multiple_of(period.nanos());
+        if !has_whole_periods && is_short_for(period.seconds()) {
+            return Some("crashes do not fall evenly between two checks");
+        }
+        None
     }
 
     /// Why the network prevents a formula, if it does.

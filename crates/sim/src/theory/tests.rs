@@ -354,6 +354,13 @@ fn a_formula_that_does_not_apply_gives_way_to_the_reason() {
             "faults.0.for=3.5s",
             "may restart",
         ),
+        ("detector.check={every='10s',phase='aligned'}", "faults.0.at=20s", "between two checks"),
+        (
+            "detector.check={every='10s',phase='aligned'}",
+            "faults.0.at.between=['20s','35s']",
+            "between two checks",
+        ),
+        ("faults.0.at=20s", "faults.0.at=0s", "before its first heartbeat"),
     ] {
         let has_reason = |changes: &str| {
             theory_claims(&changed(changes), &[]).iter().any(|claim| match &claim.value {
