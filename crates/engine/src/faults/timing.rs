@@ -198,7 +198,7 @@ impl FaultTiming {
     }
 
     /// The mean time between two starts; `None` if it starts only once.
-    pub(crate) fn period(&self) -> Option<Span> {
+    pub fn period(&self) -> Option<Span> {
         self.mtbf.or(self.every)
     }
 

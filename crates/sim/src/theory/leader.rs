@@ -6,6 +6,7 @@
 
 use hbsim_base::units::{MinMax, Span};
 use hbsim_engine::metrics::DetectedBy;
+use hbsim_engine::protocol::Latency;
 
 use super::claim::{PredictedValue, TheoryClaim};
 use super::detection::claims_without_values;
@@ -51,6 +52,12 @@ pub(super) fn detection_claims(
     let shortest = min_timeout.clone().plus("latency", latency.min).minus("interval", interval);
     let longest = Sum::of("maximum timeout", timeout.max.seconds()).plus("latency", latency.max);
 
+    // With fewer followers, the first timeout expires later.
+    let exact_or_limit = if crashes_may_overlap(scenario) {
+        PredictedValue::AtLeast
+    } else {
+        PredictedValue::Exactly
+    };
     let [earliest, mean, latest] = claims_without_values(DetectedBy::First);
     let mean = if latency.varies() {
         mean.unknown("each follower receives the last heartbeat at another time")
@@ -60,7 +67,7 @@ pub(super) fn detection_claims(
             .plus("latency", latency.mean)
             .minus("interval", interval)
             .plus("wait for the first follower", first_expiry);
-        mean.with_sum(sum, PredictedValue::Exactly)
+        mean.with_sum(sum, exact_or_limit)
     } else {
         // On average, the smallest of n uniform numbers lies at 1 / (n + 1) of their range.
         let first_expiry = timeout_range / (f64::from(followers) + 1.0);
@@ -68,13 +75,22 @@ pub(super) fn detection_claims(
             .plus("range of timeouts / (followers + 1)", first_expiry)
             .plus("latency", latency.mean)
             .minus("interval / 2", interval / 2.0);
-        mean.with_sum(sum, PredictedValue::Exactly)
+        mean.with_sum(sum, exact_or_limit)
     };
     Ok([
         earliest.with_sum(shortest, PredictedValue::AtLeast),
         mean,
         latest.with_sum(longest, PredictedValue::AtMost),
     ])
+}
+
+/// Whether an earlier leader may still be down when the next one crashes.
+fn crashes_may_overlap(scenario: &Scenario) -> bool {
+    let [crash] = &scenario.faults[..] else { return true };
+    let Some(timing) = crash.timing() else { return true };
+    let Some(period) = timing.period() else { return false };
+    let longest_s = timing.duration().map_or(f64::INFINITY, |lengths| lengths.quantile(1.0));
+    crash.crash_profile().start_window.seconds() + longest_s > period.seconds()
 }
 
 /// How much later than the earliest possible moment the first timeout expires, on average.

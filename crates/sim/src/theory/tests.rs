@@ -420,3 +420,14 @@ fn periodic_reports_have_jitter_too() {
         [1.5, 3.0 - age + 5.0 * age, 3.0 + 5.0 * 1.5],
     );
 }
+
+#[test]
+fn the_mean_is_a_lower_limit_if_earlier_leaders_may_still_be_down() {
+    let leader = "topology={kind='leader'} faults.0.nodes=leader duration=5m";
+    for (crashes, is_limit) in
+        [("", false), ("faults.0.every=30s faults.0.for=10s", false), ("faults.0.every=30s", true)]
+    {
+        let mean = Prediction::of(&changed(&format!("{leader} {crashes}"))).mean;
+        assert_eq!(matches!(mean, PredictedValue::AtLeast(_)), is_limit, "{crashes}: {mean:?}");
+    }
+}
