@@ -431,3 +431,23 @@ fn the_mean_is_a_lower_limit_if_earlier_leaders_may_still_be_down() {
         assert_eq!(matches!(mean, PredictedValue::AtLeast(_)), is_limit, "{crashes}: {mean:?}");
     }
 }
+
+#[test]
+fn wrong_opinions_are_counted_for_the_pairs_that_exist() {
+    let per_pair_s = 0.7 * 0.027;
+    for (topology, pairs, pairs_per_node) in [
+        ("{kind='centralized'}", 3.0, 1.0),
+        ("{kind='centralized',watch_monitors=true}", 6.0, 2.0),
+        ("{kind='peers',observers='all'}", 6.0, 2.0),
+        ("{kind='pairs'}", 2.0, 1.0),
+    ] {
+        let scenario =
+            changed(&format!("cluster.nodes=3 network.loss=0.3 warmup=10s topology={topology}"));
+        for (words, pair_s) in
+            [("in these runs", pairs * 50.0), ("per node", pairs_per_node * 86_400.0)]
+        {
+            let found = claim(&scenario, &[], words).value.number().expect(topology);
+            assert!((found / pair_s - per_pair_s).abs() < 1e-9, "{topology}: {found} {words}");
+        }
+    }
+}

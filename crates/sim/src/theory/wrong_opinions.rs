@@ -13,7 +13,7 @@ use hbsim_engine::metrics::{Metric, RunRecord};
 use hbsim_engine::monitoring::HeartbeatTimestamp;
 use hbsim_engine::network::BurstLoss;
 use hbsim_engine::protocol::Latency;
-use hbsim_engine::topologies::DetectionModel;
+use hbsim_engine::topologies::{DetectionModel, TopologyConfig};
 
 use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 use super::observer::Observer;
@@ -87,11 +87,10 @@ pub(super) fn false_positive_claims(
         return vec![total.unknown(why)];
     }
 
-    let cluster = scenario.cluster();
-    let observers = scenario.topology_model().cost.watches;
+    let observers = f64::from(pairs_per_watched_member(scenario));
     let is_only_planned = records.is_empty();
     let (runs, pairs) = if is_only_planned {
-        (f64::from(scenario.replications), f64::from(cluster.members) * observers)
+        (f64::from(scenario.replications), f64::from(watched_members(scenario)) * observers)
     } else {
         let runs = records.len() as f64;
         // Only pairs whose nodes are both up count.
@@ -138,6 +137,24 @@ pub(super) fn false_positive_claims(
         claim.tolerance = claim.value.number().unwrap_or(0.0) * start_share / (1.0 - start_share);
     }
     claims
+}
+
+/// The members that have an observer.
+fn watched_members(scenario: &Scenario) -> u32 {
+    let members = scenario.cluster().members;
+    match scenario.topology {
+        TopologyConfig::Pairs(_) => members - members % 2,
+        _ => members,
+    }
+}
+
+/// The observers of a member. Each counts twice if the member also watches it as a monitor.
+fn pairs_per_watched_member(scenario: &Scenario) -> u32 {
+    let DetectionModel::Observers { observers, .. } = scenario.topology_model().detection else {
+        return 0;
+    };
+    let watches_monitors = scenario.watched_nodes() > scenario.cluster().members;
+    if watches_monitors { 2 * observers } else { observers }
 }
 
 /// How much of the first timeout of a run lies after the warm-up.
