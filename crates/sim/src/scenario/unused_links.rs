@@ -48,6 +48,13 @@ pub(super) fn unused_links_and_faults(scenario: &Scenario) -> Vec<String> {
         {
             continue;
         }
+        // It can also keep a monitor from renewing its own lease.
+        if matches!(fault, FaultConfig::Partition(_))
+            && scenario.topology_properties().process.monitor_lease.is_some()
+            && fault.implementation().affects_observers(&scenario.cluster())
+        {
+            continue;
+        }
         if let Some(affected) = fault.affected_links(scenario.cluster())
             && !affected.iter().any(|links| is_used(&links.senders, &links.receivers))
         {

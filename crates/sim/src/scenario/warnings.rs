@@ -393,6 +393,17 @@ mod tests {
     }
 
     #[test]
+    fn a_partition_has_an_effect_on_a_monitor_that_can_be_replaced() {
+        let mute = "kind = 'partition'\nisolate = 'm0'\ndirection = 'out'";
+        for (topology, is_expected) in
+            [("kind = 'centralized'", true), ("kind = 'centralized', replaced_after = '5s'", false)]
+        {
+            let warnings = warnings(topology, mute).concat();
+            assert_eq!(warnings.contains("has no effect"), is_expected, "{topology}");
+        }
+    }
+
+    #[test]
     fn a_staggered_fault_only_causes_a_warning_if_it_misses_some_of_its_nodes() {
         for (fault, is_expected) in [
             ("kind = 'crash', nodes = 'all', at = '9m'", true),
