@@ -27,6 +27,7 @@ pub(super) fn predictions(scenario: &Scenario) -> Vec<String> {
     if let Some(silence) = scenario.detector_silence()
         && !scenario.detector.is_disabled()
         && silence.min >= scenario.duration
+        && !scenario.network.reacts_to_close()
     {
         warnings.push(format!(
             "a timeout of {} is not shorter than a run of {}: no crash can be detected",
@@ -112,10 +113,12 @@ pub(super) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
     warnings
 }
 
-/// Whether the timeout expires between two heartbeats, even if none is lost.
+/// Whether a node is declared dead between two heartbeats, even if none is lost.
 pub(crate) fn has_too_short_timeout(scenario: &Scenario) -> bool {
     let Some(silence) = scenario.detector_silence() else { return false };
     let interval = scenario.heartbeat_timing().interval;
+    let confirmation = scenario.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
+    let tolerated = silence.max + confirmation;
 
     // Where members pass on tables, as in gossip, the timeout must also last until a heartbeat
     // has spread. In each round, it reaches 1 + `tables_per_interval` times as many members.
@@ -123,7 +126,7 @@ pub(crate) fn has_too_short_timeout(scenario: &Scenario) -> bool {
     if tables_per_interval > 0.0 {
         let rounds =
             libm::log(scenario.cluster().members.into()) / libm::log(1.0 + tables_per_interval);
-        if silence.max.seconds() < rounds * interval.seconds() {
+        if tolerated.seconds() < rounds * interval.seconds() {
             return true;
         }
     }
@@ -134,7 +137,7 @@ pub(crate) fn has_too_short_timeout(scenario: &Scenario) -> bool {
         latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))
     };
     silence.since == SilenceStart::LastHeartbeat
-        && (silence.max < interval || (silence.max == interval && latency_varies()))
+        && (tolerated < interval || (tolerated == interval && latency_varies()))
 }
 
 /// Warns of keys that have no effect because of other settings. These are not errors, because a
@@ -400,6 +403,24 @@ mod tests {
         {
             let warnings = warnings(topology, mute).concat();
             assert_eq!(warnings.contains("has no effect"), is_expected, "{topology}");
+        }
+    }
+
+    #[test]
+    fn a_timeout_causes_no_warning_if_another_setting_makes_up_for_it() {
+        for (timeout, remedy, words) in [
+            ("500ms", "verdict.confirm_after = '3s'", "will be declared dead"),
+            ("1h", "network = { transport = 'tcp', on_disconnect = 'suspect' }", "no crash can be"),
+        ] {
+            for (line, is_expected) in [("", true), (remedy, false)] {
+                let text = format!(
+                    "cluster.nodes = 3\ntopology.kind = 'centralized'\n{line}
+                    detector = {{ kind = 'timeout', timeout = '{timeout}' }}"
+                );
+                let scenario = Scenario::from_toml(&text).expect("it is valid");
+                let warnings = scenario.warnings_with_predictions().concat();
+                assert_eq!(warnings.contains(words), is_expected, "{text}");
+            }
         }
     }
 
