@@ -40,7 +40,7 @@ use super::state::{InFlightUntil, SimulationState};
 use super::tcp::{is_ready_for_request, requests_need_handshake};
 use crate::monitoring::{FailureDetector, QuietPair};
 use crate::network::tcp::{CONTROL_KIND, Direction};
-use crate::network::{StableLink, Transport};
+use crate::network::{FIRST_CHANNEL, StableLink, Transport};
 use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::exchange::{ReplyMeaning, RoundDeadline};
 use crate::protocol::{
@@ -446,7 +446,8 @@ fn is_unaffected_by_faults(
     node_state.is_unimpaired()
 }
 
-/// The link for one kind of message, unless it has bursts of loss or a partition blocks it.
+/// The link for one kind of message, unless it has bursts of loss, a partition blocks it, or TCP
+/// must learn of its added latency.
 fn stable_link<'a>(
     state: &SimulationState<'a, impl FullTopology, impl Detector>,
     from: NodeIndex,
@@ -458,6 +459,12 @@ fn stable_link<'a>(
     let blocks_acknowledgements =
         state.partitions().blocks(receiver, sender) && state.transport(from, to) != Transport::Udp;
     if state.partitions().blocks(sender, receiver) || blocks_acknowledgements {
+        return None;
+    }
+    if state.network.is_degraded(FIRST_CHANNEL)
+        && state.transport(from, to) != Transport::Udp
+        && state.network.added_latencies([sender, receiver], FIRST_CHANNEL) != [Span::ZERO; 2]
+    {
         return None;
     }
     state.network.stable_link([sender, receiver], state.link(from, to), kind, position)

@@ -10,6 +10,7 @@ use hbsim_engine::simulation::{EngineOutput, RunDetails};
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::single_run::{RunOptions, simulate_scenarios};
 use hbsim_test_support::built_in;
+use hbsim_test_support::runs::read;
 
 /// Simulates with and without the fast path, and compares the results. Returns those of the fast
 /// path.
@@ -123,4 +124,16 @@ fn what_a_scan_finds_after_a_pause_does_not_depend_on_earlier_checks() {
             "{text}"
         );
     }
+}
+
+#[test]
+fn tcp_learns_of_added_latency() {
+    let scenario = "duration = '100s'
+        cluster.nodes = 1
+        topology = { kind = 'centralized', phase = 'aligned' }
+        detector = { kind = 'timeout', timeout = '1.95s' }
+        network.transport = 'tcp'
+        faults = [{ kind = 'degrade', nodes = 'n0', at = '10.5s', added_latency = '900ms' },
+            { kind = 'degrade', nodes = 'n0', at = '50.95s', added_latency = '100ms' }]";
+    compare_both_ways(&read(scenario), scenario);
 }
