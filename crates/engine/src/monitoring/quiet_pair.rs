@@ -40,7 +40,8 @@ impl QuietPair {
         let last_started = observers.facts.truth().last_started(node_order.node_at(pair.subject));
 
         let is_settled = match subject.opinion_if_watched() {
-            None | Some(Opinion::Dead) => !is_subject_up,
+            None => !is_subject_up,
+            Some(Opinion::Dead) => !is_subject_up && !detector.is_recovering(slot),
             Some(Opinion::Suspected) => false,
             Some(Opinion::Trusted) => {
                 let was_heard_since_start =
@@ -95,7 +96,6 @@ impl QuietPair {
         for missed in probes {
             detector.observers.policy.detector.reply_missed(history, missed);
         }
-        detector.reset_recovery(self.slot);
     }
 
     /// The fast path has counted heartbeats, of which the last arrives at `arrived`. All are in

@@ -137,3 +137,15 @@ fn tcp_learns_of_added_latency() {
             { kind = 'degrade', nodes = 'n0', at = '50.95s', added_latency = '100ms' }]";
     compare_both_ways(&read(scenario), scenario);
 }
+
+#[test]
+fn a_crash_that_misses_no_deadline_does_not_end_a_probation() {
+    let scenario = "duration = '200s'
+        cluster.nodes = 1
+        topology = { kind = 'pull', phase = 'aligned', interval = '2s' }
+        detector = { kind = 'timeout', timeout = '20s' }
+        verdict.probation = '60s'
+        faults = [{ kind = 'pause', nodes = 'n0', at = '5s', for = '25s' },
+            { kind = 'crash', nodes = 'n0', at = '65s', for = '15s' }]";
+    compare_both_ways(&read(scenario), scenario);
+}
