@@ -329,7 +329,9 @@ impl<D: Detector> FailureDetector<D> {
         if opinion == Opinion::Dead
             && let Some(recovery) = self.recovery_progress.get_mut(slot)
         {
-            recovery.count_heartbeat(now);
+            if self.channels.as_mut().is_none_or(|channels| channels.note_success(slot, sent)) {
+                recovery.count_heartbeat(now);
+            }
             if !recovery.is_complete(&self.observers.policy.verdict, now) {
                 return self.schedule_check(pair, slot, now);
             }

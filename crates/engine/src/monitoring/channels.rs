@@ -19,6 +19,8 @@ pub(super) struct Channels<H> {
     required: usize,
     /// All channels of slot 0, then all of slot 1, and so on.
     states: Vec<ChannelState<H>>,
+    /// For each slot, when the last heartbeat was sent that has counted towards a recovery.
+    last_successes: Vec<Option<Time>>,
 }
 
 /// The heartbeats received on one channel.
@@ -51,7 +53,8 @@ impl<H> Channels<H> {
         let states = (0..pair_count * channel_count)
             .map(|_| ChannelState::new(detector, Time::ZERO))
             .collect();
-        Some(Channels { channel_count, required: required as usize, states })
+        let last_successes = vec![None; pair_count];
+        Some(Channels { channel_count, required: required as usize, states, last_successes })
     }
 
     /// An observer starts to watch the subject in this slot.
@@ -89,6 +92,16 @@ impl<H> Channels<H> {
         channel.newest_sent = Some(arrival.sent);
         detector.heartbeat_received(&mut channel.history, arrival);
         true
+    }
+
+    /// Notes a heartbeat of a recovering subject. Returns false if it, or a newer one, has already
+    /// counted on another channel.
+    pub(super) fn note_success(&mut self, slot: usize, sent: Time) -> bool {
+        let is_new = self.last_successes[slot].is_none_or(|last| sent > last);
+        if is_new {
+            self.last_successes[slot] = Some(sent);
+        }
+        is_new
     }
 
     /// Messages sent from this time on could have kept the subject trusted.

@@ -11,6 +11,7 @@ mod intervals;
 mod known_answers;
 mod laws;
 mod leases;
+mod observers;
 mod papers;
 mod selectors;
 mod shared_traffic;

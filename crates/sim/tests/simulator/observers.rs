@@ -1,0 +1,36 @@
+//! An observer changes its opinion when a real one would, also where several rules meet.
+
+use hbsim_sim::{Estimates, Metric};
+use hbsim_test_support::project;
+use hbsim_test_support::runs::{first_run, read_with};
+
+/// Checks a metric to two decimal places. Each line of `text` sets a key, and so does each of the
+/// `changes`. Otherwise, one node sends a heartbeat each full second for 100 s, to a monitor with a
+/// timeout of 3 s.
+#[track_caller]
+pub(crate) fn assert_metric(text: &str, changes: &[&str], metric: &str, expected: f64) {
+    let mut complete = text.to_owned();
+    for (key, default) in [
+        ("duration", "'100s'"),
+        ("cluster", "{ nodes = 1 }"),
+        ("topology", "{ kind = 'centralized', phase = 'aligned' }"),
+        ("detector", "{ kind = 'timeout', timeout = '3s' }"),
+    ] {
+        if !text.lines().any(|line| line.trim_start().starts_with(key)) {
+            complete += &format!("\n{key} = {default}");
+        }
+    }
+    let run = first_run(&read_with(&complete, project().into(), changes));
+    let found =
+        Estimates::of(&[run]).value(Metric::from_name(metric).expect(metric)).expect(metric);
+    assert!((found - expected).abs() < 0.005, "{changes:?}: {metric} is {found}, not {expected}");
+}
+
+#[test]
+fn a_heartbeat_is_one_success_on_any_number_of_channels() {
+    let scenario = "verdict.successes = 3
+        faults = [{ kind = 'partition', isolate = 'n0', at = '10.5s', for = '10s' }]";
+    for network in ["network={}", "network.channels=[{name='a'},{name='b'},{name='c'}]"] {
+        assert_metric(scenario, &[network], "false_downtime_s", 10.0);
+    }
+}
