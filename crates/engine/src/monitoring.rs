@@ -617,7 +617,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// The connection to a subject that crashed at `crashed` was closed: the subject is suspected
-    /// before its deadline. Returns when to check it again.
+    /// before its deadline, or its recovery has failed. Returns when to check it again.
     pub(crate) fn connection_closed(
         &mut self,
         pair: IndexPair,
@@ -629,17 +629,22 @@ impl<D: Detector> FailureDetector<D> {
         let observer_restarted =
             self.observers.facts.truth().last_started(self.node_order.node_at(pair.observer))
                 > crashed;
-        let subject = &mut self.subjects[slot];
+        let subject = &self.subjects[slot];
         // Also true if watching began after the crash.
         let subject_restarted = subject.newest_sent >= crashed;
         let is_trusted = subject.opinion_if_watched() == Some(Opinion::Trusted);
-        if observer_restarted || subject_restarted || !is_trusted {
+        if observer_restarted || subject_restarted || !(is_trusted || self.is_recovering(slot)) {
             return None;
         }
 
         // Heartbeats from before the crash may still arrive. From now on, they count as overtaken.
+        let subject = &mut self.subjects[slot];
         subject.hear(crashed);
         self.closed_connections.insert(pair, crashed);
+        if !is_trusted {
+            self.reset_recovery(slot);
+            return None;
+        }
 
         if let Some(guard_ends) = self.observers.pause_guards.active_until(pair.observer, now) {
             // The check at the end of the guard will find the closed connection.

@@ -34,3 +34,12 @@ fn a_heartbeat_is_one_success_on_any_number_of_channels() {
         assert_metric(scenario, &[network], "false_downtime_s", 10.0);
     }
 }
+
+#[test]
+fn a_closed_connection_ends_a_probation() {
+    let scenario = "detector = { kind = 'timeout', timeout = '10s' }
+        verdict.probation = '20s'
+        network = { transport = 'tcp', on_disconnect = 'suspect' }
+        faults = [{ kind = 'crash', nodes = 'n0', connections = 'refused', at = '10.5s', every = '5s', for = '2s' }]";
+    assert_metric(scenario, &[], "detected", 1.0);
+}
