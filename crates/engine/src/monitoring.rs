@@ -68,8 +68,8 @@ use super::node_order::{IndexPair, NodeIndex, NodeOrder};
 use super::outcome::{ScoreOptions, SilenceEvidence};
 use super::protocol::prefetch::prefetch;
 use super::protocol::{
-    Detector, HeartbeatArrival, MissedReply, NodeId, Opinion, Properties, RandomStreams,
-    SuspicionReason,
+    Detector, HeartbeatArrival, MissedReply, NodeId, Opinion, ProcessPart, Properties,
+    RandomStreams, SuspicionReason,
 };
 use super::run_facts::RunFacts;
 use super::truth::{Change, Condition};
@@ -630,8 +630,14 @@ impl<D: Detector> FailureDetector<D> {
             self.observers.facts.truth().last_started(self.node_order.node_at(pair.observer))
                 > crashed;
         let subject = &self.subjects[slot];
-        // Also true if watching began after the crash.
-        let subject_restarted = subject.newest_sent >= crashed;
+        // Also true if watching began after the crash. A node that leaves at its stall limit sends
+        // nothing more, so a heartbeat of the same instant came first.
+        let condition = self.observers.facts.truth().of(self.node_order.node_at(pair.subject));
+        let subject_restarted = if condition.halted.contains(ProcessPart::Io) {
+            subject.newest_sent > crashed
+        } else {
+            subject.newest_sent >= crashed
+        };
         let is_trusted = subject.opinion_if_watched() == Some(Opinion::Trusted);
         if observer_restarted || subject_restarted || !(is_trusted || self.is_recovering(slot)) {
             return None;

@@ -43,3 +43,11 @@ fn a_closed_connection_ends_a_probation() {
         faults = [{ kind = 'crash', nodes = 'n0', connections = 'refused', at = '10.5s', every = '5s', for = '2s' }]";
     assert_metric(scenario, &[], "detected", 1.0);
 }
+
+#[test]
+fn a_leave_at_the_stall_limit_counts_even_if_a_heartbeat_is_due_then() {
+    let scenario = "topology = { kind = 'centralized', phase = 'aligned', stall_limit = '5s' }
+        detector = { kind = 'timeout', timeout = '30s' }
+        faults = [{ kind = 'hang', nodes = 'n0', at = '10s' }]";
+    assert_metric(scenario, &[], "undetected_downtime_s", 5.0);
+}
