@@ -288,7 +288,12 @@ impl<D: Detector> FailureDetector<D> {
 
         let subject = &mut self.subjects[slot];
         if let Some(channels) = &mut self.channels {
-            // Only a newer heartbeat on the same channel makes this one useless.
+            if subject.is_overtaken(sent)
+                && self.closed_connections.is_closed(pair, subject.newest_sent)
+            {
+                return false;
+            }
+            // A newer heartbeat only makes this one useless if it came on the same channel.
             let counts =
                 channels.heartbeat_received(detector, slot, channel, last_started, arrival);
             if counts && !subject.is_overtaken(sent) {

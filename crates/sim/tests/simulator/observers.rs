@@ -51,3 +51,12 @@ fn a_leave_at_the_stall_limit_counts_even_if_a_heartbeat_is_due_then() {
         faults = [{ kind = 'hang', nodes = 'n0', at = '10s' }]";
     assert_metric(scenario, &[], "undetected_downtime_s", 5.0);
 }
+
+#[test]
+fn a_heartbeat_on_a_slow_channel_does_not_undo_a_leave() {
+    let scenario = "topology = { kind = 'centralized', phase = 'aligned', stall_limit = '5s' }
+        detector = { kind = 'timeout', timeout = '30s' }
+        network.channels = [{ name = 'a' }, { name = 'b', latency = '200ms' }]
+        faults = [{ kind = 'hang', nodes = 'n0', at = '10.1s' }]";
+    assert_metric(scenario, &[], "undetected_downtime_s", 5.0);
+}
