@@ -648,10 +648,16 @@ impl<D: Detector> FailureDetector<D> {
             return None;
         }
 
+        // A process that still runs has closed the connection because of the silence until now.
+        let last_started =
+            self.observers.facts.truth().last_started(self.node_order.node_at(pair.subject));
+        let has_given_up = condition.is_live() && last_started < crashed;
+        let evidence = has_given_up.then(|| evidence::of_silence(self, pair, slot, now));
+
         // Heartbeats from before the crash may still arrive. From now on, they count as overtaken.
         let subject = &mut self.subjects[slot];
         subject.hear(crashed);
-        self.closed_connections.insert(pair, crashed);
+        self.closed_connections.insert(pair, crashed, evidence);
         if !is_trusted {
             self.reset_recovery(slot);
             return None;

@@ -90,8 +90,14 @@ pub(super) fn of_silence(
     slot: usize,
     now: Time,
 ) -> SilenceEvidence {
-    let last_heard = detector.subjects[slot].last_heard();
-    detector.observers.evidence_from(pair, Some(slot), last_heard, silent_from(detector, slot)..now)
+    let subject = &detector.subjects[slot];
+    let silence = silent_from(detector, slot)..now;
+    let evidence =
+        detector.observers.evidence_from(pair, Some(slot), subject.last_heard(), silence);
+    match detector.closed_connections.evidence(pair, subject.newest_sent) {
+        Some(before_close) if evidence.cause.is_none() => *before_close,
+        _ => evidence,
+    }
 }
 
 /// Messages sent from this time on could have ended the silence of a subject.

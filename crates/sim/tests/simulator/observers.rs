@@ -60,3 +60,18 @@ fn a_heartbeat_on_a_slow_channel_does_not_undo_a_leave() {
         faults = [{ kind = 'hang', nodes = 'n0', at = '10.1s' }]";
     assert_metric(scenario, &[], "undetected_downtime_s", 5.0);
 }
+
+#[test]
+fn a_node_that_gives_up_its_connection_keeps_the_cause() {
+    let scenario =
+        "topology = { kind = 'centralized', acknowledge = true, connection_check = '3s' }
+        detector = { kind = 'timeout', timeout = '60s' }
+        network.transport = 'tcp'";
+    for (fault, metric) in [
+        ("kind='pause',nodes", "false_positives_pause"),
+        ("kind='partition',isolate", "false_positives_partition"),
+    ] {
+        let faults = format!("faults=[{{{fault}='n0',at='10s',for='30s'}}]");
+        assert_metric(scenario, &[&faults], metric, 1.0);
+    }
+}
