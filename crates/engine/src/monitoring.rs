@@ -260,10 +260,13 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// Whether the deadline of a subject has passed, but it was not declared dead yet.
+    /// Whether the deadline of a subject has passed, but it was not declared dead yet. An observer
+    /// that distrusts itself holds back its verdicts to wait for heartbeats, so it refuses none.
     #[cold]
     fn awaits_verdict(&self, pair: IndexPair, slot: usize, now: Time) -> bool {
-        self.subjects[slot].opinion != Opinion::Dead && now > self.deadline(pair, slot)
+        self.subjects[slot].opinion != Opinion::Dead
+            && now > self.deadline(pair, slot)
+            && !self.observers.distrusts_itself(pair.observer, now)
     }
 
     /// Passes a heartbeat to the detector. Returns false instead if a newer heartbeat, or the close

@@ -153,6 +153,16 @@ impl<D: Detector> Observers<D> {
         Some(now + verdict.confirm_after + verdict.confirm_jitter.fraction(random.fraction()))
     }
 
+    /// Whether the pause guard of an observer is active, or its alarm is raised.
+    pub(super) fn distrusts_itself(&self, observer: NodeIndex, now: Time) -> bool {
+        self.pause_guards.active_until(observer, now).is_some()
+            || self
+                .policy
+                .verdict
+                .limit
+                .is_some_and(|limit| self.verdict_queues[observer].has_alarm(&limit))
+    }
+
     /// Whether the simulation may have to handle notifications.
     pub(crate) fn can_notify(&self) -> bool {
         self.notifies_observers || self.has_rate_limit()

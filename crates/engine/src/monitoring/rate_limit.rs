@@ -102,6 +102,10 @@ impl VerdictQueue {
         Some(time)
     }
 
+    pub(super) fn has_alarm(&self, limit: &VerdictLimit) -> bool {
+        limit.alarm.as_ref().is_some_and(|alarm| alarm.is_raised(self.untrusted, self.watched))
+    }
+
     /// Whether no verdict is planned for now.
     pub(super) fn must_wait(&self, now: Time) -> bool {
         self.next_verdict > now

@@ -75,3 +75,22 @@ fn a_node_that_gives_up_its_connection_keeps_the_cause() {
         assert_metric(scenario, &[&faults], metric, 1.0);
     }
 }
+
+#[test]
+fn an_alarm_ends_even_if_expiry_is_final() {
+    let scenario = "cluster.nodes = 4
+        topology = { kind = 'centralized', acknowledge = true, expiry_is_final = true, phase = 'aligned' }
+        verdict.limit.alarm = 0.55
+        faults = [{ kind = 'partition', isolate = 'm0', at = '10s', for = '5s' },
+            { kind = 'crash', nodes = 'n0', at = '50s' }]";
+    assert_metric(scenario, &[], "detected", 1.0);
+}
+
+#[test]
+fn a_pause_guard_protects_even_if_expiry_is_final() {
+    let scenario = "cluster.nodes = 4
+        topology = { kind = 'centralized', acknowledge = true, expiry_is_final = true, phase = 'aligned' }
+        verdict.local_pause_guard = { over = '1s', hold = '30s' }
+        faults = [{ kind = 'pause', nodes = 'm0', at = '10s', for = '5s' }]";
+    assert_metric(scenario, &[], "false_positives", 0.0);
+}
