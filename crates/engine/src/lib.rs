@@ -32,6 +32,7 @@ pub mod faults;
 pub mod history;
 pub mod latencies;
 pub mod load;
+mod local_clock;
 pub mod metrics;
 pub mod monitoring;
 pub mod network;

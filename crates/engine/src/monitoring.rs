@@ -192,9 +192,10 @@ impl<D: Detector> FailureDetector<D> {
         let before = self.subjects[slot].opinion_if_watched();
         self.observers.update_rate_limit(ids, before, Some(Opinion::Trusted));
         self.observers.schedule_verdicts(pair.observer, now);
-        self.subjects[slot] = WatchedSubject::new(&self.observers.policy.detector, now);
+        let new_history = || self.observers.new_history(pair.observer, now);
+        self.subjects[slot] = WatchedSubject::new(new_history(), now);
         if let Some(channels) = &mut self.channels {
-            channels.start(&self.observers.policy.detector, slot, now);
+            channels.start(new_history, slot, now);
         }
 
         self.observers.consequences.watching_changed(ids, before.is_some(), true, now);
@@ -241,6 +242,7 @@ impl<D: Detector> FailureDetector<D> {
 
         let counts_from = self.observers.counts_from(pair.observer, sent, now);
         let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
+        let arrival = self.observers.clocks.local_arrival(pair.observer, arrival);
         if !self.record_heartbeat(pair, slot, channel, arrival) {
             return None;
         }
@@ -479,7 +481,7 @@ impl<D: Detector> FailureDetector<D> {
     fn silence(&self, pair: IndexPair, slot: usize) -> Silence {
         let since = match &self.channels {
             Some(channels) => channels.silent_from(slot),
-            None => self.observers.policy.detector.silent_since(&self.subjects[slot].history),
+            None => self.observers.silent_since(pair.observer, &self.subjects[slot].history),
         };
         Silence { since, deadline: self.deadline(pair, slot) }
     }
@@ -573,6 +575,9 @@ impl<D: Detector> FailureDetector<D> {
             return None;
         }
 
+        let local = |time| self.observers.clocks.local_time(pair.observer, time);
+        let missed =
+            MissedReply { requested_at: local(missed.requested_at), since: local(missed.since) };
         self.observers.policy.detector.reply_missed(&mut self.subjects[slot].history, missed);
         match self.subjects[slot].opinion {
             Opinion::Trusted => self.schedule_check(pair, slot, now),
@@ -611,7 +616,8 @@ impl<D: Detector> FailureDetector<D> {
         let detector = &self.observers.policy.detector;
         let was_counted = subject.is_watched
             && subject.newest_sent == sent
-            && detector.silent_since(&subject.history) == counts_from;
+            && detector.silent_since(&subject.history)
+                == self.observers.clocks.local_time(pair.observer, counts_from);
         if !was_counted {
             return None;
         }
@@ -779,7 +785,7 @@ impl<D: Detector> FailureDetector<D> {
         rate: f64,
         now: Time,
     ) -> Vec<(IndexPair, Time)> {
-        self.observers.clocks.set_rate(observer, rate, self.observers.cluster.nodes());
+        self.observers.clocks.set_rate(observer, rate, self.observers.cluster.nodes(), now);
 
         let mut checks = Vec::new();
         for (slot, subject) in Vec::from_iter(self.watched_pairs.slots_of(observer)) {

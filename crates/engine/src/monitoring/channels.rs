@@ -33,8 +33,8 @@ struct ChannelState<H> {
 }
 
 impl<H> ChannelState<H> {
-    fn new(detector: &impl Detector<History = H>, now: Time) -> Self {
-        ChannelState { history: detector.start(now), started: now, newest_sent: None }
+    fn new(history: H, now: Time) -> Self {
+        ChannelState { history, started: now, newest_sent: None }
     }
 }
 
@@ -51,16 +51,16 @@ impl<H> Channels<H> {
             return None;
         }
         let states = (0..pair_count * channel_count)
-            .map(|_| ChannelState::new(detector, Time::ZERO))
+            .map(|_| ChannelState::new(detector.start(Time::ZERO), Time::ZERO))
             .collect();
         let last_successes = vec![None; pair_count];
         Some(Channels { channel_count, required: required as usize, states, last_successes })
     }
 
     /// An observer starts to watch the subject in this slot.
-    pub(super) fn start(&mut self, detector: &impl Detector<History = H>, slot: usize, now: Time) {
+    pub(super) fn start(&mut self, new_history: impl Fn() -> H, slot: usize, now: Time) {
         for channel in &mut self.states[slot * self.channel_count..][..self.channel_count] {
-            *channel = ChannelState::new(detector, now);
+            *channel = ChannelState::new(new_history(), now);
         }
     }
 
@@ -152,7 +152,7 @@ mod tests {
         let detector = &detector;
         let mut channels =
             Channels::new(detector, last_heartbeats.len() as u8, required, 1).expect("several");
-        channels.start(detector, 0, Time::ZERO);
+        channels.start(|| detector.start(Time::ZERO), 0, Time::ZERO);
         for (channel, seconds) in (0..).zip(last_heartbeats) {
             let arrived = Time::from_nanos((seconds * 1e9) as u64);
             let arrival = HeartbeatArrival {

@@ -1,25 +1,23 @@
 //! Adjusts the deadlines of a detector in two cases: the clock of the observer drifts, or a
 //! heartbeat exactly at the deadline counts as too late.
 //!
-//! Detectors calculate in true time, and their deadlines are adjusted afterwards. The alternative
-//! is a local time for each node. Then every detector would have to convert times, although few
-//! scenarios have a drifting clock.
+//! A detector calculates in the local time of its observer, so one that learns also learns the
+//! drift. All times are converted on their way into a history, and deadlines on their way out.
 //!
 //! For example, a clock with the rate 1.25 takes only 8 s to measure a timeout of 10 s.
 
 use hbsim_base::units::Time;
 
 use super::policy::AtDeadline;
+use crate::local_clock::LocalClock;
 use crate::node_order::NodeIndex;
-use crate::protocol::Detector;
+use crate::protocol::{Detector, HeartbeatArrival};
 
 /// The clocks of all nodes.
 pub(super) struct Clocks {
     at_deadline: AtDeadline,
-    /// The speed of each node's clock; 1 is exact. Empty until a clock drifts.
-    rates: Vec<f64>,
-    /// How many of the rates are not 1.
-    drifting: u32,
+    /// Empty until a clock drifts.
+    by_node: Vec<LocalClock>,
     /// This follows from the other fields. It is stored, because each heartbeat needs it.
     need_no_adjustment: bool,
 }
@@ -28,8 +26,7 @@ impl Clocks {
     pub(super) fn new(at_deadline: AtDeadline) -> Clocks {
         Clocks {
             at_deadline,
-            rates: Vec::new(),
-            drifting: 0,
+            by_node: Vec::new(),
             need_no_adjustment: at_deadline == AtDeadline::InTime,
         }
     }
@@ -48,34 +45,48 @@ impl Clocks {
         detector: &D,
         history: &D::History,
     ) -> Time {
-        let mut deadline = detector.deadline(history);
+        let deadline = detector.deadline(history);
         if self.need_no_adjustment || deadline >= Time::AFTER_ANY_RUN {
             return deadline;
         }
 
-        // A fast clock shortens the tolerated silence, and a slow one lengthens it.
-        if let Some(&rate) = self.rates.get(observer.as_usize())
-            && rate != 1.0
-        {
-            let silent_since = detector.silent_since(history);
-            if deadline > silent_since {
-                deadline = silent_since.saturating_add((deadline - silent_since).at_rate(rate));
-            }
-        }
-        self.at_deadline.deadline(deadline)
+        self.at_deadline.deadline(self.true_time(observer, deadline))
     }
 
-    pub(super) fn set_rate(&mut self, node: NodeIndex, rate: f64, nodes: u32) {
-        if self.rates.is_empty() {
-            self.rates.resize(nodes as usize, 1.0);
+    #[inline]
+    pub(super) fn has_drifted(&self, node: NodeIndex) -> bool {
+        self.by_node.get(node.as_usize()).is_some_and(LocalClock::has_drifted)
+    }
+
+    #[inline(always)]
+    pub(super) fn local_time(&self, node: NodeIndex, time: Time) -> Time {
+        self.by_node.get(node.as_usize()).map_or(time, |clock| clock.local_time(time))
+    }
+
+    #[inline(always)]
+    pub(super) fn true_time(&self, node: NodeIndex, local: Time) -> Time {
+        self.by_node.get(node.as_usize()).map_or(local, |clock| clock.true_time(local))
+    }
+
+    /// A heartbeat as this observer measures it. `sent` only identifies it, and so stays the same.
+    #[inline(always)]
+    pub(super) fn local_arrival(
+        &self,
+        observer: NodeIndex,
+        arrival: HeartbeatArrival,
+    ) -> HeartbeatArrival {
+        let Some(clock) = self.by_node.get(observer.as_usize()) else { return arrival };
+        HeartbeatArrival {
+            sent: arrival.sent,
+            arrived: clock.local_time(arrival.arrived),
+            counts_from: clock.local_time(arrival.counts_from),
+            exchange_started: clock.local_time(arrival.exchange_started),
         }
-        let previous_rate = std::mem::replace(&mut self.rates[node], rate);
-        if rate != 1.0 {
-            self.drifting += 1;
-        }
-        if previous_rate != 1.0 {
-            self.drifting -= 1;
-        }
-        self.need_no_adjustment = self.at_deadline == AtDeadline::InTime && self.drifting == 0;
+    }
+
+    pub(super) fn set_rate(&mut self, node: NodeIndex, rate: f64, nodes: u32, now: Time) {
+        self.by_node.resize(nodes as usize, LocalClock::default());
+        self.by_node[node].set_rate(rate, now);
+        self.need_no_adjustment = false;
     }
 }

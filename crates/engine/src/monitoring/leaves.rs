@@ -63,10 +63,10 @@ pub(crate) fn restart_timeouts(
 
         if let Some(slot) = detector.slot(pair) {
             // With an empty history, the deadline is one timeout from now.
-            let policy = &detector.observers.policy;
-            detector.subjects[slot].history = policy.detector.start(now);
+            let new_history = || detector.observers.new_history(observer, now);
+            detector.subjects[slot].history = new_history();
             if let Some(channels) = &mut detector.channels {
-                channels.start(&policy.detector, slot, now);
+                channels.start(new_history, slot, now);
             }
             if let Some(time) = detector.schedule_check(pair, slot, now) {
                 checks.push((Check::Pair(pair), time));

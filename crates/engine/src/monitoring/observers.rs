@@ -132,6 +132,18 @@ impl<D: Detector> Observers<D> {
         }
     }
 
+    /// The history of a subject that an observer watches from now on.
+    #[inline(always)]
+    pub(super) fn new_history(&self, observer: NodeIndex, now: Time) -> D::History {
+        self.policy.detector.start(self.clocks.local_time(observer, now))
+    }
+
+    /// The true time since which a subject with this history is silent.
+    #[inline]
+    pub(super) fn silent_since(&self, observer: NodeIndex, history: &D::History) -> Time {
+        self.clocks.true_time(observer, self.policy.detector.silent_since(history))
+    }
+
     /// The last moment at which an observer trusts a subject with this history.
     #[inline(always)]
     pub(super) fn deadline(&self, observer: NodeIndex, history: &D::History) -> Time {

@@ -35,6 +35,9 @@ impl QuietPair {
         now: Time,
     ) -> Option<QuietPair> {
         let FailureDetector { observers, node_order, .. } = detector;
+        if observers.clocks.has_drifted(pair.observer) {
+            return None; // Its histories are in local time.
+        }
         let slot = detector.slot(pair)?;
         let subject = &detector.subjects[slot];
         let last_started = observers.facts.truth().last_started(node_order.node_at(pair.subject));

@@ -23,9 +23,9 @@ pub(super) struct WatchedSubject<H> {
 
 impl<H> WatchedSubject<H> {
     /// A trusted subject of which nothing has been heard since `start`.
-    pub(super) fn new(detector: &impl Detector<History = H>, start: Time) -> Self {
+    pub(super) fn new(history: H, start: Time) -> Self {
         WatchedSubject {
-            history: detector.start(start),
+            history,
             newest_sent: start,
             next_check: Time::NEVER,
             opinion: Opinion::Trusted,
@@ -35,7 +35,10 @@ impl<H> WatchedSubject<H> {
     }
 
     pub(super) fn unwatched(detector: &impl Detector<History = H>) -> Self {
-        WatchedSubject { is_watched: false, ..WatchedSubject::new(detector, Time::ZERO) }
+        WatchedSubject {
+            is_watched: false,
+            ..WatchedSubject::new(detector.start(Time::ZERO), Time::ZERO)
+        }
     }
 
     #[inline(always)]

@@ -94,3 +94,28 @@ fn a_pause_guard_protects_even_if_expiry_is_final() {
         faults = [{ kind = 'pause', nodes = 'm0', at = '10s', for = '5s' }]";
     assert_metric(scenario, &[], "false_positives", 0.0);
 }
+
+#[test]
+fn a_detector_learns_the_drift_of_its_own_clock() {
+    let scenario = "warmup = '50s'
+        faults = [{ kind = 'clock', nodes = 'm0', drift = 1000000, at = '0s' }]";
+    for detector in ["detector={kind='phi',outages='learn'}", "detector={kind='bertier',window=10}"]
+    {
+        assert_metric(scenario, &[detector], "false_positives", 0.0);
+    }
+}
+
+#[test]
+fn a_clock_that_gains_milliseconds_does_not_end_a_timeout() {
+    let scenario =
+        "faults = [{ kind = 'clock', nodes = 'm0', drift = 9000000, at = '10.5s', for = '1ms' }]";
+    assert_metric(scenario, &[], "false_positives", 0.0);
+}
+
+#[test]
+fn a_slow_clock_only_stretches_the_rest_of_a_timeout() {
+    let scenario = "detector = { kind = 'timeout', timeout = '30s' }
+        faults = [{ kind = 'crash', nodes = 'n0', at = '10.5s' },
+            { kind = 'clock', nodes = 'm0', drift = -500000, at = '39s' }]";
+    assert_metric(scenario, &[], "detection_s_mean", 30.5);
+}

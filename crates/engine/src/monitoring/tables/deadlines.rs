@@ -57,7 +57,8 @@ impl<D: Detector> Deadlines<D> {
             Deadlines::BySubject(rows) => {
                 let detector = &observers.policy.detector;
                 let entries = observers.entries_per_table();
-                let mut histories = Vec::from_iter((0..entries).map(|_| detector.start(now)));
+                let mut histories =
+                    Vec::from_iter((0..entries).map(|_| observers.new_history(observer, now)));
                 if let Some(count) = max_heartbeats {
                     for history in &mut histories {
                         detector.limit_heartbeats(history, count);
@@ -91,6 +92,8 @@ impl<D: Detector> Deadlines<D> {
             Deadlines::BySubject(rows) => &mut rows[observer],
         };
 
+        let arrival = observers.clocks.local_arrival(observer, arrival);
+
         // The first heartbeat of a subject's new process begins a new history. Otherwise, a
         // detector that learns would take the downtime for an interval between heartbeats.
         let detector = &observers.policy.detector;
@@ -98,7 +101,8 @@ impl<D: Detector> Deadlines<D> {
             for (&node, &restarted) in observers.facts.truth().restarts() {
                 if let Some(entry) = observers.facts.followed.entry_of(node)
                     && subjects.contains(entry)
-                    && detector.silent_since(&row.histories[entry]) < restarted
+                    && detector.silent_since(&row.histories[entry])
+                        < observers.clocks.local_time(observer, restarted)
                 {
                     row.histories[entry] = detector.start(arrival.counts_from);
                 }
@@ -137,7 +141,7 @@ impl<D: Detector> Deadlines<D> {
                 continue;
             }
 
-            let since = observers.policy.detector.silent_since(&histories[entry]);
+            let since = observers.silent_since(observer, &histories[entry]);
             let group_of_one = EntrySet::of(histories.len(), [entry]);
             found(group_of_one.words(), Silence { since, deadline });
             if let Overdue::Clear = afterwards {
@@ -186,7 +190,7 @@ impl<D: Detector> Deadlines<D> {
             }
             Deadlines::BySubject(rows) => {
                 rows[observer].update(observers, observer, [entry], |history| {
-                    *history = observers.policy.detector.start(now)
+                    *history = observers.new_history(observer, now)
                 })
             }
         }
@@ -231,5 +235,5 @@ impl<D: Detector> Row<D> {
 /// the deadline after a heartbeat.
 #[inline(always)]
 fn deadline_after(observers: &Observers<impl Detector>, observer: NodeIndex, time: Time) -> Time {
-    observers.deadline(observer, &observers.policy.detector.start(time))
+    observers.deadline(observer, &observers.new_history(observer, time))
 }
