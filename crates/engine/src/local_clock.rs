@@ -49,3 +49,22 @@ impl LocalClock {
         change.at.saturating_add((local - change.local).at_rate(change.rate))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use hbsim_base::units::Span;
+
+    use super::*;
+
+    #[test]
+    fn a_rate_only_applies_while_it_lasts() {
+        let at = |seconds| Time::ZERO + Span::from_secs(seconds);
+        let mut clock = LocalClock::default();
+        clock.set_rate(2.0, at(10));
+        clock.set_rate(1.0, at(12));
+        for (time, local) in [(5, 5), (11, 12), (12, 14), (20, 22)] {
+            assert_eq!(clock.local_time(at(time)), at(local));
+            assert_eq!(clock.true_time(at(local)), at(time));
+        }
+    }
+}

@@ -71,6 +71,10 @@ pub(crate) trait NodeInfo {
     fn cluster(&self) -> Cluster;
     /// The true time, which is the same for all nodes, even if their clocks drift.
     fn now(&self) -> Time;
+    /// What the clock of this node shows at a true time.
+    fn local_time(&self, time: Time) -> Time {
+        time
+    }
     /// How fast the clock of this node runs; 1 is exact.
     fn clock_rate(&self) -> f64 {
         1.0

@@ -4,6 +4,9 @@
 
 use std::collections::BTreeMap;
 
+use hbsim_base::units::Time;
+
+use crate::local_clock::LocalClock;
 use crate::node_order::NodeIndex;
 use crate::protocol::FaultId;
 
@@ -21,14 +24,18 @@ pub(super) enum DriftChange {
 pub(super) struct DriftingClocks {
     /// How fast the clocks of nodes drift, in parts per million, by fault.
     drifts: BTreeMap<NodeIndex, Vec<(FaultId, f64)>>,
-    /// The resulting speed of each clock; 1 is exact. Empty until a clock drifts.
-    rates: Vec<f64>,
+    /// Empty until a clock drifts.
+    by_node: Vec<LocalClock>,
 }
 
 impl DriftingClocks {
     #[inline]
     pub(super) fn rate(&self, node_index: NodeIndex) -> f64 {
-        self.rates.get(node_index.as_usize()).copied().unwrap_or(1.0)
+        self.by_node.get(node_index.as_usize()).map_or(1.0, LocalClock::rate)
+    }
+
+    pub(super) fn local_time(&self, node_index: NodeIndex, time: Time) -> Time {
+        self.by_node.get(node_index.as_usize()).map_or(time, |clock| clock.local_time(time))
     }
 
     pub(super) fn active_faults(&self) -> Vec<FaultId> {
@@ -41,6 +48,7 @@ impl DriftingClocks {
         node_index: NodeIndex,
         fault_id: FaultId,
         change: DriftChange,
+        now: Time,
     ) {
         let drifts = self.drifts.entry(node_index).or_default();
         match change {
@@ -49,7 +57,8 @@ impl DriftingClocks {
         }
 
         let total_ppm = drifts.iter().map(|(_, ppm)| ppm).sum::<f64>();
-        self.rates.resize(self.rates.len().max(node_index.as_usize() + 1), 1.0);
-        self.rates[node_index] = 1.0 + total_ppm.max(SLOWEST_CLOCK_PPM) / 1e6;
+        self.by_node
+            .resize(self.by_node.len().max(node_index.as_usize() + 1), LocalClock::default());
+        self.by_node[node_index].set_rate(1.0 + total_ppm.max(SLOWEST_CLOCK_PPM) / 1e6, now);
     }
 }

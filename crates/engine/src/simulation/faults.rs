@@ -138,7 +138,12 @@ fn begin_in_surroundings(
         }
         (&FaultEffect::ClockDrift { ppm }, Some(node)) => {
             let node_index = state.node_order.index_of(node);
-            state.faults.clocks.change_drift(node_index, fault.id, DriftChange::Starts { ppm });
+            state.faults.clocks.change_drift(
+                node_index,
+                fault.id,
+                DriftChange::Starts { ppm },
+                state.now,
+            );
             changed_clocks.insert(node);
         }
         // A surge only needs its record, from which the requests of clients follow.
@@ -167,7 +172,7 @@ fn end_in_surroundings(
         }
         (FaultEffect::ClockDrift { .. }, Some(node)) => {
             let node_index = state.node_order.index_of(node);
-            state.faults.clocks.change_drift(node_index, fault.id, DriftChange::Ends);
+            state.faults.clocks.change_drift(node_index, fault.id, DriftChange::Ends, state.now);
             changed_clocks.insert(node);
         }
         _ => (),

@@ -215,6 +215,10 @@ impl<T: FullTopology, D: Detector> NodeInfo for NodeContext<'_, '_, T, D> {
         self.state.now
     }
 
+    fn local_time(&self, time: Time) -> Time {
+        self.state.faults.clocks.local_time(self.node_index, time)
+    }
+
     fn clock_rate(&self) -> f64 {
         self.state.faults.clocks.rate(self.node_index)
     }

@@ -278,8 +278,7 @@ impl<T> HostState<T> {
     /// Moves the clock of the node forward to the current event.
     pub(super) fn advance_clock(&mut self, context: &dyn Context<Own>) {
         if context.now() > self.last_event {
-            // `at_rate` turns clock time into true time, and this is the reverse.
-            self.clock += (context.now() - self.last_event).at_rate(1.0 / context.clock_rate());
+            self.clock += context.local_time(context.now()) - context.local_time(self.last_event);
             self.last_event = context.now();
             self.packets_this_instant = 0;
         }
