@@ -32,6 +32,7 @@ pub(crate) struct Succession {
     /// The node that took over last, even if it has crashed since.
     leader: Option<NodeId>,
     term: u64,
+    took_over_at: Time,
     /// The nodes that consider themselves the leader or have crashed as one, the oldest first.
     claimants: Vec<NodeId>,
     /// When that leader stepped down or restarted, if it has.
@@ -72,7 +73,7 @@ impl Succession {
     }
 
     /// A node takes over. Returns its predecessor, if that is declared dead now.
-    pub(crate) fn take_over(&mut self, successor: NodeId, term: u64) -> Option<NodeId> {
+    pub(crate) fn take_over(&mut self, successor: NodeId, term: u64, now: Time) -> Option<NodeId> {
         self.end_claim(successor);
         if term < self.term {
             // For example, a candidate reads its votes after a pause, when another node has won.
@@ -94,8 +95,14 @@ impl Succession {
         if let Some(predecessor) = declared_dead {
             dead.insert(predecessor);
         }
-        *self =
-            Succession { leader: Some(successor), term, claimants, dead, ..Succession::default() };
+        *self = Succession {
+            leader: Some(successor),
+            term,
+            took_over_at: now,
+            claimants,
+            dead,
+            ..Succession::default()
+        };
         declared_dead
     }
 
@@ -110,6 +117,11 @@ impl Succession {
         }
     }
 
+    /// Whether a dead leader sent this packet before the last takeover. It may have crashed since.
+    pub(crate) fn is_outdated(&self, from: NodeId, sent: Time) -> bool {
+        sent < self.took_over_at && self.dead.contains(&from)
+    }
+
     /// Notes what a packet proves about the leader and its predecessors.
     #[inline]
     pub(crate) fn packet_arrived(&mut self, from: NodeId, to: NodeId, sent: Time) {
@@ -121,6 +133,7 @@ impl Succession {
         // A former leader is alive again when it exchanges a packet with the present one. Either
         // direction counts, because in some protocols followers never answer their leader.
         if !self.dead.is_empty()
+            && !self.is_outdated(from, sent)
             && let Some(other) = self.partner_of_leader(from, to)
         {
             self.dead.remove(&other);

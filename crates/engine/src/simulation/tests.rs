@@ -305,7 +305,8 @@ impl Topology for LeaderWithoutElection {
 
     fn on_timer(&self, _: &mut (), context: &mut impl Context<Self>, (): ()) {
         let me = context.me();
-        context.succession().take_over(me, 0);
+        let now = context.now();
+        context.succession().take_over(me, 0, now);
         context.set_election_role(ElectionRole::Leader);
     }
 }

@@ -174,7 +174,10 @@ impl Topology for Leader {
 
         if self.is_sign_of_life(state, message) {
             if state.is_leader() {
-                state.deaths.on_heard_as_leader(context, from);
+                // Without evictions, nothing would declare a crashed predecessor dead again.
+                if self.evict_followers || !context.succession().is_outdated(from, sent) {
+                    state.deaths.on_heard_as_leader(context, from);
+                }
                 context.heartbeat_received(from, sent);
             } else {
                 state.deaths.on_heard_as_follower(context, from);
@@ -547,7 +550,8 @@ impl Leader {
         let me = context.me();
         state.role = ElectionRole::Leader;
         state.leader = None;
-        context.succession().take_over(me, state.term.into());
+        let now = context.now();
+        context.succession().take_over(me, state.term.into(), now);
         state.deaths.on_elected(context, state.leader_sent_at);
         context.set_election_role(ElectionRole::Leader);
 

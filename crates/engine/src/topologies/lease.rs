@@ -401,7 +401,8 @@ fn send_to_store(context: &mut impl Context<Lease>, message: Message) {
 /// The time at which the store has granted the lease serves as the term.
 fn take_over(context: &mut impl Context<Lease>, record: Record) {
     let me = context.me();
-    context.succession().take_over(me, record.written.nanos());
+    let now = context.now();
+    context.succession().take_over(me, record.written.nanos(), now);
     context.set_election_role(ElectionRole::Leader);
 }
 

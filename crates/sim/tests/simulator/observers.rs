@@ -119,3 +119,13 @@ fn a_slow_clock_only_stretches_the_rest_of_a_timeout() {
             { kind = 'clock', nodes = 'm0', drift = -500000, at = '39s' }]";
     assert_metric(scenario, &[], "detection_s_mean", 30.5);
 }
+
+#[test]
+fn a_late_packet_does_not_revive_a_crashed_leader() {
+    let scenario = "cluster.nodes = 3
+        topology = { kind = 'leader', evict_followers = false }
+        detector = { kind = 'timeout', timeout = '1s' }
+        faults = [{ kind = 'degrade', nodes = 'leader', added_latency = '1s', at = '9.9s', for = '100ms' },
+            { kind = 'crash', nodes = 'leader', at = '10s' }]";
+    assert_metric(scenario, &[], "undetected_downtime_s", 0.03);
+}

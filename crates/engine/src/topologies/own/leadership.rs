@@ -63,7 +63,8 @@ impl Leadership {
         // Only the death of the predecessor is new, so only that becomes an opinion of this node.
         // If there is a detector, all opinions are left to it.
         let me = context.me();
-        let dead_predecessor = context.succession().take_over(me, ANY_TERM);
+        let now = context.now();
+        let dead_predecessor = context.succession().take_over(me, ANY_TERM, now);
         if let Some(node) = dead_predecessor
             && !own.uses_detector()
         {
