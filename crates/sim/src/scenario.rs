@@ -605,6 +605,12 @@ impl Scenario {
             ..self.clone()
         };
         let mut text = without_detection.to_resolved_toml().ok()?;
+        if let Some(cutoff) = self.detector.cutoff
+            && self.topology_properties().has_tables()
+        {
+            // A member of gossip does not pass on what it has ignored.
+            text += &format!("cutoff = {}\n", cutoff.nanos());
+        }
         for file in &self.files {
             text.extend(["\n# ", file.name.as_str(), "\n", &file.text]);
         }

@@ -121,6 +121,12 @@ pub(crate) trait Watching {
     /// also leave unplanned, for example because its application has stalled for longer than
     /// `Process::stall_limit`. Then it is suspected at once, until a later heartbeat arrives.
     fn subject_left(&mut self, subject: NodeId, sent: Time);
+
+    /// In gossip: whether a table has travelled for longer than the `cutoff` of the detector.
+    fn exceeds_cutoff(&self, _sent: Time) -> bool {
+        false
+    }
+
     /// Reports that the heartbeat that was just received, sent at `sent`, announced the next one
     /// after `period`.
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span);

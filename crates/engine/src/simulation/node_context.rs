@@ -299,6 +299,12 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
         &self.state.facts.followed
     }
 
+    #[inline]
+    fn exceeds_cutoff(&self, sent: Time) -> bool {
+        // Detectors only share the traffic of gossip if they have the same cutoff.
+        self.state.now > sent.saturating_add(self.state.detectors[0].max_latency())
+    }
+
     fn watch_all(&mut self) {
         let now = self.state.now;
         for FailureDetector { id, tables, observers, .. } in &mut self.state.detectors {

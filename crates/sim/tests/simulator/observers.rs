@@ -129,3 +129,12 @@ fn a_late_packet_does_not_revive_a_crashed_leader() {
             { kind = 'crash', nodes = 'leader', at = '10s' }]";
     assert_metric(scenario, &[], "undetected_downtime_s", 0.03);
 }
+
+#[test]
+fn gossip_beyond_the_cutoff_does_not_hide_a_timely_copy() {
+    let scenario = "cluster.nodes = 3
+        topology.kind = 'gossip'
+        detector = { kind = 'timeout', timeout = '3s', cutoff = '100ms' }
+        network.links = [{ from = 'n0', to = 'n1', latency = '150ms' }]";
+    assert_metric(scenario, &[], "wrong_opinions", 0.0);
+}

@@ -182,6 +182,16 @@ struct Totals {
 impl Totals {
     /// Compares a shared run with a separate run for each scenario.
     fn compare(&mut self, name: &str, scenarios: &[Scenario]) {
+        // In gossip, a cutoff changes the traffic.
+        let (with_cutoff, others): (Vec<_>, Vec<_>) = scenarios.iter().cloned().partition(|one| {
+            one.topology_properties().has_tables() && one.detector.cutoff.is_some()
+        });
+        for group in [with_cutoff, others].iter().filter(|group| !group.is_empty()) {
+            self.compare_group(name, group);
+        }
+    }
+
+    fn compare_group(&mut self, name: &str, scenarios: &[Scenario]) {
         let group: Vec<&Scenario> = scenarios.iter().collect();
         assert!(scenarios.iter().all(|other| scenarios[0].shares_traffic_with(other)), "{name}");
         let shared =
