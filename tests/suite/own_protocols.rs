@@ -319,6 +319,7 @@ fn mistakes_in_its_code_are_named_with_the_seed_the_node_and_the_time() {
         ("unknown-receiver", "it sends a packet to node 8, but the numbers go from 0 to 7"),
         ("endless-timers", "it causes a storm"),
         ("endless-packets", "it causes a storm"),
+        ("endless-watches", "it causes a storm"),
         ("watches-too-many", "it watches node 5, which ByPeers(1) does not allow"),
         ("reports-opinion", "it reports an opinion, but with ByPeers(1) the detector does"),
     ] {

@@ -200,6 +200,7 @@ enum Mistake {
     TinyDelays,
     /// It sends one long packet, and fails five seconds later.
     FailsLater,
+    EndlessWatches,
     WatchesTooMany,
     ReportsOpinion,
     TooLarge,
@@ -251,6 +252,12 @@ impl Node for Faulty {
                 host.print("red: \x1b[31m");
                 host.send(0, &[0xff; 1000]);
                 host.set_timer(Span::from_secs(5), Timer::Mistake);
+            }
+            Mistake::EndlessWatches => {
+                for _ in 0..100_000 {
+                    host.unwatch(4);
+                    host.watch(4);
+                }
             }
             Mistake::WatchesTooMany => host.watch(5),
             Mistake::ReportsOpinion => host.report(4, Opinion::Dead),

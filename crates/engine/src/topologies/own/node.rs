@@ -150,6 +150,10 @@ impl<N: Node> Host<'_, N> {
                 self.own.detection
             ));
         }
+
+        // A deadline counts as a timer. For a node that has left, it expires at once.
+        self.state.storm_count.fail_if_storm(self.own, self.context, self.packet_sent);
+        self.state.storm_count.timers += 1;
         self.context.watch(node);
     }
 
