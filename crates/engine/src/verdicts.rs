@@ -41,6 +41,9 @@ pub(crate) struct Verdicts {
     outdated: Vec<NodeId>,
     /// Whether that applies to all subjects.
     are_all_outdated: bool,
+    /// Whether a node that was frozen has yet to read what has waited for it. That may withdraw its
+    /// old votes, so nobody is marked down meanwhile.
+    pub awaits_thawed_node: bool,
     /// What the listeners have not been told yet.
     pub news: VecDeque<(NodeId, VerdictNews)>,
 }
@@ -82,6 +85,7 @@ impl Verdicts {
             voters: NodeMap::table(),
             outdated: Vec::new(),
             are_all_outdated: true,
+            awaits_thawed_node: false,
             news: VecDeque::new(),
         }
     }
@@ -103,7 +107,9 @@ impl Verdicts {
         let stands = verdict.is_marked_down && (!verdict.is_decidable || awaits_election);
 
         let is_marked_down = stands || self.has_enough_votes(subject);
-        if is_marked_down != verdict.is_marked_down {
+        if self.awaits_thawed_node && is_marked_down && !verdict.is_marked_down {
+            self.outdated.push(subject);
+        } else if is_marked_down != verdict.is_marked_down {
             self.by_subject[subject.index()].is_marked_down = is_marked_down;
             let news = if is_marked_down { VerdictNews::MarkedDown } else { VerdictNews::MarkedUp };
             self.news.push_back((subject, news));

@@ -8,6 +8,7 @@ use smallvec::SmallVec;
 
 use super::events::ConnectionClose;
 use super::fault_records::log_change;
+use super::state::all_consequences;
 use super::{EventLoop, membership, pauses, resuming};
 use crate::protocol::{Detector, DisconnectPolicy, FullTopology};
 use crate::truth::{Change, Condition};
@@ -24,6 +25,11 @@ pub(super) fn update(run: &mut EventLoop<'_, impl FullTopology, impl Detector>) 
     }
     let next_due = run.state.facts.truth().next_due();
     run.state.agenda.set_next_change(next_due);
+    let has_thaw =
+        changes.iter().any(|change| change.before.is_frozen && change.after.takes_part());
+    if has_thaw {
+        await_thawed_nodes(run, true);
+    }
     if !changes.iter().all(|change| change.is_only_about_pauses()) {
         run.state.settle_verdicts();
     }
@@ -51,6 +57,17 @@ pub(super) fn update(run: &mut EventLoop<'_, impl FullTopology, impl Detector>) 
     run.notify_observers();
     for ended_pause in ended_pauses {
         resuming::resume(run, ended_pause);
+    }
+    if has_thaw {
+        await_thawed_nodes(run, false);
+        run.state.settle_verdicts();
+        run.notify_observers();
+    }
+}
+
+fn await_thawed_nodes(run: &mut EventLoop<'_, impl FullTopology, impl Detector>, waits: bool) {
+    for consequences in all_consequences(&mut run.state.detectors) {
+        consequences.verdicts.awaits_thawed_node = waits;
     }
 }
 

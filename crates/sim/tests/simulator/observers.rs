@@ -138,3 +138,14 @@ fn gossip_beyond_the_cutoff_does_not_hide_a_timely_copy() {
         network.links = [{ from = 'n0', to = 'n1', latency = '150ms' }]";
     assert_metric(scenario, &[], "wrong_opinions", 0.0);
 }
+
+#[test]
+fn an_observer_reads_after_a_hang_before_its_old_votes_count() {
+    let scenario = "cluster = { nodes = 3, heartbeats_by = 'application' }
+        topology.kind = 'peers'
+        detector = { kind = 'timeout', timeout = '4s' }
+        actions.restart.takes = '3s'
+        faults = [{ kind = 'crash', nodes = 'n0', at = '10s' },
+            { kind = 'hang', nodes = 'n1', at = '16s', for = '2s' }]";
+    assert_metric(scenario, &[], "false_positives", 0.0);
+}

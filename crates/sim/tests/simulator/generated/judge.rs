@@ -189,6 +189,8 @@ struct Judge {
     needed: NeededToDecide,
     leader: Option<NodeId>,
     hung_members_vote: bool,
+    /// A member has just got its vote back, and reads the messages that have waited.
+    is_catching_up: bool,
     starts_are_silent: bool,
     /// All members watch each other, and the trace does not say so for each pair.
     everybody_watches: bool,
@@ -247,6 +249,7 @@ impl Judge {
             cluster,
             needed: properties.needed_to_decide,
             leader: None,
+            is_catching_up: false,
             subjects: scenario.watched_nodes(),
             hung_members_vote: !properties.process.application_sends,
             starts_are_silent: properties.process.needs_application(),
@@ -259,17 +262,26 @@ impl Judge {
         };
 
         for step in steps_of(trace) {
+            let is_fault = matches!(step[0].event, Event::FaultStarted(_) | Event::FaultEnded(_));
+            if is_fault || step[0].at > judge.now {
+                judge.end_catching_up();
+            }
             judge.pass_time_until(step[0].at);
+            let mut silenced = Vec::from_iter(cluster.all_members());
+            silenced
+                .retain(|&node| !judge.node(node).state.is_down && judge.count_voters([node]) == 0);
             let before = Vec::from_iter(judge.nodes.iter().map(|node| node.state));
             for logged in step {
                 judge.apply(&logged.event);
             }
+            judge.is_catching_up |= judge.count_voters(silenced) > 0;
             for (node, before) in judge.all_subjects().into_iter().zip(before) {
                 judge.follow_state(node, before);
                 judge.follow_votes(node);
             }
         }
 
+        judge.end_catching_up();
         judge.pass_time_until(Time::ZERO + scenario.duration);
         for node in judge.all_subjects() {
             judge.cut_off_false_downtime(node);
@@ -277,6 +289,14 @@ impl Judge {
         }
         judge.score.crashes.sort_by_key(|crash| (crash.at, crash.node));
         judge.score
+    }
+
+    fn end_catching_up(&mut self) {
+        if std::mem::take(&mut self.is_catching_up) {
+            for node in self.all_subjects() {
+                self.follow_votes(node);
+            }
+        }
     }
 
     fn node(&mut self, node: NodeId) -> &mut Node {
@@ -482,7 +502,7 @@ impl Judge {
             if let Some((start, position)) = self.node(subject).false_positive {
                 self.score.durations[position] = DurationClass::of(now - start);
             }
-        } else if is_dead && !is_marked_down {
+        } else if is_dead && !is_marked_down && !self.is_catching_up {
             let is_new_event = !self.is_flicker(subject);
             let node = self.node(subject);
             let is_alive = node.failure.is_none();
