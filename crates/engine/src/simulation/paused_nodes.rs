@@ -46,11 +46,6 @@ impl<E> PausedNodes<E> {
         self.by_node.is_empty()
     }
 
-    /// When the pause of a node started, if it has one.
-    pub(super) fn since(&self, node_index: NodeIndex) -> Option<Time> {
-        self.by_node.get(&node_index).map(|paused_node| paused_node.since)
-    }
-
     /// The events that wait at any node, in no particular order.
     pub(super) fn delayed_events(&self) -> impl Iterator<Item = &E> {
         self.by_node.values().flat_map(|node| &node.delayed_events).map(|(_, event)| event)

@@ -15,21 +15,24 @@ use crate::event_log::MessageStep;
 use crate::monitoring::evidence;
 use crate::node_order::NodeIndex;
 use crate::protocol::{Detector, FullTopology, ProcessPart};
-use crate::truth::Change;
+use crate::truth::{Change, Condition};
 
 /// A part of a node runs again, and has yet to handle what has waited.
 pub(super) struct EndedPause<T: FullTopology> {
     pub node_index: NodeIndex,
     pub part: ProcessPart,
     pub waited: PausedNode<EventOf<T>>,
+    /// Whether the application has reached its `stall_limit` during this pause.
+    pub reached_stall_limit: bool,
 }
 
 /// Begins to hold up the parts that a change halts, and adds those that it releases to `ended`.
 pub(super) fn follow<T: FullTopology>(
     run: &mut EventLoop<'_, T, impl Detector>,
-    Change { node, before, after }: Change,
+    change: Change,
     ended: &mut Vec<EndedPause<T>>,
 ) {
+    let Change { node, before, after } = change;
     let state = &mut run.state;
     let node_index = state.node_order.index_of(node);
     let now = state.now;
@@ -38,13 +41,22 @@ pub(super) fn follow<T: FullTopology>(
         let resume_order =
             if part == ProcessPart::Whole { state.facts.truth().resume_order(node) } else { None };
         state.faults.paused(part).pause(node_index, resume_order, now);
+    }
 
-        let process = &state.properties.process;
-        if part == ProcessPart::Application
-            && !process.application_sends
-            && let Some(limit) = process.stall_limit
-        {
-            state.schedule(now + limit, ScheduledEvent::StallLimit(node_index));
+    // Stalls and pauses that follow each other add up.
+    let mut leaves_at = None;
+    if let Some(limit) = state.properties.process.stall_limit {
+        let is_idle = |Condition { halted, .. }| {
+            halted.contains(ProcessPart::Whole) || halted.contains(ProcessPart::Application)
+        };
+        leaves_at = state.faults.idle_since.get(&node_index).map(|since| *since + limit);
+        if change.begins(is_idle) {
+            state.faults.idle_since.insert(node_index, now);
+            if !state.properties.process.application_sends {
+                state.schedule(now + limit, ScheduledEvent::StallLimit(node_index));
+            }
+        } else if change.ends(is_idle) {
+            state.faults.idle_since.remove(&node_index);
         }
     }
 
@@ -63,7 +75,9 @@ pub(super) fn follow<T: FullTopology>(
                 detector.observers.pause_guards.observer_resumed(node_index, waited.since, now);
             }
         }
-        ended.push(EndedPause { node_index, part, waited });
+        let reached_stall_limit =
+            leaves_at.is_some_and(|time| (waited.since..=now).contains(&time));
+        ended.push(EndedPause { node_index, part, waited, reached_stall_limit });
     }
     run.state.pauses_changed();
 }
@@ -98,7 +112,7 @@ pub(super) fn stall_limit_reached(
 ) {
     let state = &mut run.state;
     let Some(limit) = state.properties.process.stall_limit else { return };
-    let Some(since) = state.faults.paused_applications.since(node_index) else { return };
+    let Some(&since) = state.faults.idle_since.get(&node_index) else { return };
     if state.now - since < limit {
         // This event is left over from an earlier stall.
         return;

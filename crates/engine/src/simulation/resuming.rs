@@ -18,7 +18,7 @@ use crate::protocol::{Detector, FullTopology, ProcessPart, ResumeOrder};
 /// A node handles what was due during its pause.
 pub(super) fn resume<T: FullTopology>(
     run: &mut EventLoop<'_, T, impl Detector>,
-    EndedPause { node_index, part, waited }: EndedPause<T>,
+    EndedPause { node_index, part, waited, reached_stall_limit }: EndedPause<T>,
 ) {
     let PausedNode { since, resume_order, delayed_events, .. } = waited;
     let resume_order = match part {
@@ -35,10 +35,7 @@ pub(super) fn resume<T: FullTopology>(
 
         // A member leaves the cluster if its application has not worked for `stall_limit`. This
         // pause has stopped the application, too, but the node can only leave now that it runs.
-        let stall_limit = run.state.properties.process.stall_limit;
-        if run.state.node_order.is_member(node_index)
-            && stall_limit.is_some_and(|limit| pause_length >= limit)
-        {
+        if reached_stall_limit && run.state.node_order.is_member(node_index) {
             leave_at_stall_limit(run, node_index);
         }
     }

@@ -71,6 +71,8 @@ pub(super) struct ActiveFaults<'a, T: FullTopology> {
     pub paused_processes: PausedNodes<EventOf<T>>,
     pub paused_applications: PausedNodes<EventOf<T>>,
     pub paused_io: PausedNodes<EventOf<T>>,
+    /// With a `stall_limit`: since when each stalled or paused application has done no work.
+    pub idle_since: BTreeMap<NodeIndex, Time>,
 }
 
 impl<T: FullTopology> ActiveFaults<'_, T> {
@@ -88,6 +90,7 @@ impl<T: FullTopology> ActiveFaults<'_, T> {
             paused_processes: PausedNodes::new(),
             paused_applications: PausedNodes::new(),
             paused_io: PausedNodes::new(),
+            idle_since: BTreeMap::new(),
             endless,
         }
     }

@@ -149,3 +149,14 @@ fn an_observer_reads_after_a_hang_before_its_old_votes_count() {
             { kind = 'hang', nodes = 'n1', at = '16s', for = '2s' }]";
     assert_metric(scenario, &[], "false_positives", 0.0);
 }
+
+#[test]
+fn a_pause_and_a_stall_add_up_to_the_stall_limit() {
+    let scenario = "topology = { kind = 'centralized', stall_limit = '30s' }
+        detector = { kind = 'timeout', timeout = '45s' }
+        faults = [{ kind = 'pause', nodes = 'n0', at = '10s', for = '20s' },
+            { kind = 'pause', nodes = 'n0', at = '30s', for = '20s' }]";
+    for stall in ["faults.0.scope=application", "faults.1.scope=application"] {
+        assert_metric(scenario, &[stall], "false_positives", 1.0);
+    }
+}

@@ -42,10 +42,10 @@ impl FaultTimes {
                 FaultEvent::End { fault_id } => active.remove(fault_id),
             };
 
-            // A node leaves when its stall reaches the limit.
+            // A node leaves when its stall reaches the limit. A pause just before the stall counts, too.
             if let FaultEvent::Begin { target: FaultTarget::Node(node), effect, .. } = event
                 && let Some(limit) = properties.process.stall_limit
-                && effect.stalls_application()
+                && matches!(effect, FaultEffect::Pause(_) | FaultEffect::Hang)
             {
                 // A heartbeat at `leaves_at` is sent before the node leaves, and `next` only finds
                 // later times. The second entry keeps the fast path from going on from there.
