@@ -46,7 +46,7 @@ impl<'a> Restarts<'a> {
     ) {
         let consequences = &mut single_detector(&mut state.detectors).observers.consequences;
         for node in consequences.newly_marked_down.replace(Vec::new()).unwrap_or_default() {
-            self.request(state, node);
+            self.request(state, node, false);
         }
     }
 
@@ -62,7 +62,7 @@ impl<'a> Restarts<'a> {
             self.too_slow.remove(&node);
         } else if change.begins(Condition::is_broken) && is_marked_down(state, node) {
             // It gets no new verdict, which would trigger its restart.
-            self.request(state, node);
+            self.request(state, node, false);
         }
     }
 
@@ -75,10 +75,8 @@ impl<'a> Restarts<'a> {
     ) {
         if is_marked_down(state, node) {
             // If it has crashed since, its start was not the problem.
-            if !state.facts.truth().of(node).is_broken() {
-                self.too_slow.insert(node);
-            }
-            self.request(state, node);
+            let is_too_slow = !state.facts.truth().of(node).is_broken();
+            self.request(state, node, is_too_slow);
         }
     }
 
@@ -87,18 +85,20 @@ impl<'a> Restarts<'a> {
         &mut self,
         state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
         node: NodeId,
+        is_too_slow: bool,
     ) {
         if state.is_absent(node) || !state.setup.cluster.is_member(node) {
             return;
         }
-        if state.facts.truth().of(node).is_starting() {
-            // The start may be over when the node is killed, but it is still the reason.
-            self.too_slow.insert(node);
-        }
+        // The start may be over when the node is killed, but it is still the reason.
+        let is_too_slow = is_too_slow || state.facts.truth().of(node).is_starting();
 
         let last_kill = self.kill_times.get(&node);
         let is_restarting = last_kill.is_some_and(|time| state.now < *time + self.policy.takes);
         if !is_restarting && !is_spared(state, node) {
+            if is_too_slow {
+                self.too_slow.insert(node);
+            }
             self.plan(state, node);
         }
     }

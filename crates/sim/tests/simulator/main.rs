@@ -13,6 +13,7 @@ mod laws;
 mod leases;
 mod observers;
 mod papers;
+mod scoring;
 mod selectors;
 mod shared_traffic;
 mod slice;
