@@ -182,6 +182,7 @@ impl Scorer {
         if change.begins(Condition::is_down) {
             for &subject in watched {
                 self.uptime.watching_changed(subject, -1, now);
+                self.causes.end_silence(Pair { observer: change.node, subject }, now);
             }
         }
     }
@@ -224,6 +225,7 @@ impl Scorer {
         verdicts: &Verdicts,
         now: Time,
     ) {
+        self.causes.end_silence(pair, now);
         if self.wrong_opinions.forget(pair, now) {
             self.failures.opinion_changed(pair, false, verdicts, now);
         } else if difference < 0 {
@@ -278,6 +280,7 @@ impl Scorer {
     }
 
     pub(crate) fn trusted(&mut self, pair: Pair, verdicts: &Verdicts, now: Time) {
+        self.causes.end_silence(pair, now);
         if self.wrong_opinions.trusted(pair, now) {
             self.failures.opinion_changed(pair, false, verdicts, now);
         }
@@ -340,7 +343,7 @@ impl Scorer {
             }
             VerdictNews::MarkedUp => {
                 self.false_positives.marked_up(subject, now);
-                self.causes.forget_silence(subject);
+                self.causes.marked_up(subject);
             }
             VerdictNews::Decidable(is_decidable) => {
                 self.uptime.set_decidable(subject, is_decidable, now)

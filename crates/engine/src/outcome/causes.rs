@@ -21,9 +21,8 @@ use crate::verdicts::Verdicts;
 
 pub(crate) struct Causes {
     measurement: Measurement,
-    /// Why an observer last found each subject silent while it was alive, since it was last marked
-    /// up. If none has, the cause is a report from another node.
-    last_silences: NodeMap<Reason>,
+    /// If a subject has no silence, the cause of its verdict is a report from another node.
+    last_silences: NodeMap<Box<Silence>>,
     pub pauses: Interruptions,
     /// When nodes were not live.
     pub(super) downtimes: Interruptions,
@@ -33,6 +32,17 @@ pub(crate) struct Causes {
     pub recent_faults: Option<RecentFaults>,
     /// When an observer last gave up on a subject of which it had not heard in the whole run.
     gave_up_on_unheard_at: Option<Time>,
+}
+
+/// Observers have found a subject silent while it was alive.
+#[derive(Default)]
+struct Silence {
+    /// That of the last observer.
+    reason: Reason,
+    /// Those that still find it silent.
+    observers: NodeMap<()>,
+    /// When one of them last ceased to.
+    ended: Time,
 }
 
 impl Causes {
@@ -106,18 +116,44 @@ impl Causes {
     ) -> Cause {
         let cause = self.of_silence(pair, evidence, now);
         if cause != Cause::ReportedByOther {
-            *self.last_silences.get_or_default(pair.subject) = Reason::new(cause, evidence);
+            let silence = self.last_silences.get_or_default(pair.subject);
+            silence.reason = Reason::new(cause, evidence);
+            silence.observers.insert(pair.observer, ());
         }
         cause
     }
 
     #[inline]
-    pub(super) fn last_silence(&self, subject: NodeId) -> Reason {
-        self.last_silences.get(subject).copied().unwrap_or_default()
+    pub(super) fn last_silence(&self, subject: NodeId, now: Time) -> Reason {
+        let Some(silence) = self.last_silences.get(subject) else { return Reason::default() };
+
+        // A report of the silence can still be on its way. In SWIM, others keep a suspicion for much
+        // longer, but no verdict comes without a silence.
+        let Measurement { properties, time_to_spread, .. } = &self.measurement;
+        let may_be_reported = properties.detects_failures_itself()
+            || now - silence.ended <= properties.heartbeats.timeout.max(*time_to_spread);
+        if may_be_reported || !silence.observers.is_empty() {
+            silence.reason
+        } else {
+            Reason::default()
+        }
     }
 
-    pub(super) fn forget_silence(&mut self, subject: NodeId) {
-        self.last_silences.remove(subject);
+    /// An observer trusts a subject again, or has forgotten it.
+    #[inline]
+    pub(super) fn end_silence(&mut self, pair: Pair, now: Time) {
+        if let Some(silence) = self.last_silences.get_mut(pair.subject)
+            && silence.observers.remove(pair.observer).is_some()
+        {
+            silence.ended = now;
+        }
+    }
+
+    /// A silence that is over explains no further verdict.
+    pub(super) fn marked_up(&mut self, subject: NodeId) {
+        if self.last_silences.get(subject).is_some_and(|silence| silence.observers.is_empty()) {
+            self.last_silences.remove(subject);
+        }
     }
 
     /// Why an observer finds a live subject silent.
@@ -185,7 +221,7 @@ impl Causes {
         now: Time,
     ) -> Reason {
         if !self.measurement.is_gossip {
-            return self.last_silence(subject);
+            return self.last_silence(subject, now);
         }
 
         // One voter stands for all. If a partition separates most of them from the subject, the

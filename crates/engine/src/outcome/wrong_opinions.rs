@@ -109,7 +109,7 @@ impl WrongOpinions {
         let is_at_start = if self.measurement.is_gossip {
             evidence.is_since_start
         } else {
-            causes.last_silence(pair.subject).is_at_start
+            causes.last_silence(pair.subject, now).is_at_start
         };
         if is_at_start && self.measurement.counts(now) {
             self.sums.at_start += self.measurement.weight_of(pair.subject);

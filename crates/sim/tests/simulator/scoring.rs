@@ -12,3 +12,20 @@ fn a_slow_start_long_ago_does_not_make_a_restart_a_repeated_one() {
     assert_metric(scenario, &[], "restarts", 1.0);
     assert_metric(scenario, &[], "repeated_restarts", 0.0);
 }
+
+#[test]
+fn a_suspicion_that_ended_long_ago_is_no_cause() {
+    let scenario = "topology = { kind = 'hierarchical', silent_region = 'dead' }
+        verdict.confirm_after = '5s'
+        faults = [{ kind = 'pause', nodes = 'n0', at = '10s', for = '4s' },
+            { kind = 'crash', nodes = 'c-0-0', at = '60s', for = '10s' }]";
+    assert_metric(scenario, &[], "false_positives_relay", 1.0);
+}
+
+#[test]
+fn a_silence_that_goes_on_also_causes_the_next_verdict() {
+    let scenario = "topology.kind = 'hierarchical'
+        faults = [{ kind = 'partition', isolate = 'n0', at = '10s', for = '30s' },
+            { kind = 'crash', nodes = 'g0', at = '20s', for = '1s' }]";
+    assert_metric(scenario, &[], "false_positives_partition", 2.0);
+}
