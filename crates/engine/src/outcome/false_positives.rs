@@ -63,6 +63,7 @@ impl Subject {
     /// that is marked down nearly all the time could have none.
     fn open_if_down_at(&mut self, count_from: Time, now: Time) {
         if let Some(since) = self.falsely_down_since
+            && self.is_false
             && since < count_from
             && count_from < now
         {
@@ -124,9 +125,7 @@ impl FalsePositives {
     pub(super) fn marked_up(&mut self, node: NodeId, now: Time) {
         let subject = self.subjects.get_or_default(node);
         subject.end = Some(now);
-        if subject.is_false {
-            subject.open_if_down_at(self.measurement.options.count_from, now);
-        }
+        subject.open_if_down_at(self.measurement.options.count_from, now);
         self.end_downtime(node, now);
     }
 

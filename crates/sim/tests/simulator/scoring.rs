@@ -29,3 +29,12 @@ fn a_silence_that_goes_on_also_causes_the_next_verdict() {
             { kind = 'crash', nodes = 'g0', at = '20s', for = '1s' }]";
     assert_metric(scenario, &[], "false_positives_partition", 2.0);
 }
+
+#[test]
+fn a_warm_up_does_not_make_a_right_verdict_a_false_positive() {
+    let scenario = "warmup = '30s'
+        verdict.probation = '25s'
+        faults = [{ kind = 'crash', nodes = 'n0', at = '10s', for = '10s' },
+            { kind = 'crash', nodes = 'n0', at = '40s', for = '10s' }]";
+    assert_metric(scenario, &[], "false_positives", 0.0);
+}

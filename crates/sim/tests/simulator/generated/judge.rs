@@ -442,7 +442,10 @@ impl Judge {
     /// A false positive from the warm-up counts if it lasts beyond it.
     fn count_if_from_warm_up(&mut self, node: NodeId) {
         let Some(since) = self.node(node).falsely_down_since.take() else { return };
-        if since < self.end_of_warmup && self.now > self.end_of_warmup {
+        if self.node(node).has_lived_since_event
+            && since < self.end_of_warmup
+            && self.now > self.end_of_warmup
+        {
             self.score.false_positives += 1;
             self.node(node).false_positive = Some((since, self.score.durations.len()));
             self.score.durations.push(DurationClass::NotCorrected);
@@ -495,10 +498,7 @@ impl Judge {
         if is_marked_down && !is_dead {
             self.node(subject).marked_down_since = None;
             self.node(subject).marked_up_at = Some(now);
-            if self.node(subject).has_lived_since_event {
-                self.count_if_from_warm_up(subject);
-            }
-            self.node(subject).falsely_down_since = None;
+            self.count_if_from_warm_up(subject);
             if let Some((start, position)) = self.node(subject).false_positive {
                 self.score.durations[position] = DurationClass::of(now - start);
             }
