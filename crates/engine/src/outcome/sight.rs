@@ -24,6 +24,8 @@ pub(super) struct Sight {
     changed_at: Time,
     /// Those of several regions can overlap.
     silences: Vec<Range<Time>>,
+    /// For each region, the earlier parts of a silence that has not outlasted the timeout yet.
+    pending: Vec<Vec<Range<Time>>>,
 }
 
 impl Sight {
@@ -34,18 +36,25 @@ impl Sight {
             stopped_since: vec![None; measurement.cluster.globals as usize],
             changed_at: Time::ZERO,
             silences: Vec::new(),
+            pending: Vec::new(),
         }
     }
 
     pub(super) fn expect_report(&mut self, global: NodeId, region: usize, due: Time, now: Time) {
         if region >= self.due.len() {
             self.due.resize(region + 1, vec![due; self.stopped_since.len()]);
+            self.pending.resize(region + 1, Vec::new());
         }
         let global = self.measurement.cluster.number(global) as usize;
         if self.is_long_overdue(self.due[region][global], now) {
             self.note_silence(region, now);
         }
         self.due[region][global] = due;
+        if !self.pending[region].is_empty()
+            && self.deciding_due(region).is_some_and(|due| due >= now)
+        {
+            self.pending[region].clear();
+        }
     }
 
     pub(super) fn condition_changed(&mut self, change: Change, now: Time) {
@@ -91,8 +100,16 @@ impl Sight {
         }
     }
 
-    /// A region is in sight as long as a quorum of the global monitors hears of it.
     fn note_silence(&mut self, region: usize, now: Time) {
+        let Some(since) = self.deciding_due(region).filter(|due| *due < now) else { return };
+        self.pending[region].push(since.max(self.changed_at)..now);
+        if self.is_long_overdue(since, now) {
+            self.silences.append(&mut self.pending[region]);
+        }
+    }
+
+    /// A region is in sight as long as a quorum of the global monitors hears of it.
+    fn deciding_due(&self, region: usize) -> Option<Time> {
         let of_all = self.due[region].iter().zip(&self.stopped_since);
         let mut due =
             Vec::from_iter(of_all.filter(|(_, stopped)| stopped.is_none()).map(|(due, _)| *due));
@@ -100,11 +117,7 @@ impl Sight {
 
         let quorum =
             self.measurement.properties.needed_to_decide.of_role.map_or(1, |(count, _)| count);
-        if let Some(&since) = due.iter().nth_back(quorum as usize - 1)
-            && self.is_long_overdue(since, now)
-        {
-            self.silences.push(since.max(self.changed_at)..now);
-        }
+        due.into_iter().nth_back(quorum as usize - 1)
     }
 
     fn is_long_overdue(&self, due: Time, now: Time) -> bool {

@@ -38,3 +38,14 @@ fn a_warm_up_does_not_make_a_right_verdict_a_false_positive() {
             { kind = 'crash', nodes = 'n0', at = '40s', for = '10s' }]";
     assert_metric(scenario, &[], "false_positives", 0.0);
 }
+
+#[test]
+fn a_tiny_pause_of_the_global_monitor_does_not_shorten_the_time_out_of_sight() {
+    let scenario = "topology.kind = 'hierarchical'
+        detector = { kind = 'timeout', timeout = '20s' }
+        faults = [{ kind = 'partition', isolate = 'c-0-0', at = '10s', for = '30s' },
+            { kind = 'pause', nodes = 'g0', at = '29s', for = '1ms' }]";
+    for time in ["faults.1.at=29s", "faults.1.at=90s"] {
+        assert_metric(scenario, &[time], "out_of_sight_s", 29.885);
+    }
+}
