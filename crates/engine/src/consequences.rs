@@ -187,6 +187,11 @@ impl Consequences {
         self.scorer.leaders_changed(acting, now);
     }
 
+    #[cfg(test)]
+    pub(crate) fn finish(self, end: Time) -> crate::outcome::Outcome {
+        self.scorer.finish(&self.verdicts, end)
+    }
+
     /// All changes of this instant are known, so the verdicts can follow them.
     pub(crate) fn settle(&mut self, now: Time) {
         self.verdicts.settle();

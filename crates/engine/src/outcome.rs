@@ -20,6 +20,7 @@
 mod causes;
 pub(crate) mod digest;
 mod due_heartbeats;
+mod endless_faults;
 mod evidence;
 mod examples;
 mod failures;
@@ -120,11 +121,11 @@ impl Scorer {
     }
 
     /// The run ends.
-    pub(crate) fn finish(mut self, end: Time) -> Outcome {
+    pub(crate) fn finish(mut self, verdicts: &Verdicts, end: Time) -> Outcome {
         let Measurement { cluster, options, .. } = self.measurement;
         let mut outcome = Outcome { end, split_brains: self.split_brains, ..Outcome::default() };
         self.failures.finish(end, &mut outcome);
-        self.false_positives.finish(end, &mut outcome);
+        self.false_positives.finish(verdicts, end, &mut outcome);
         self.wrong_opinions.finish(end, &mut outcome);
         self.uptime.finish(end, &mut outcome);
         self.examples.finish(&self.measurement, &mut outcome);
@@ -159,7 +160,15 @@ impl Scorer {
     // What is true.
 
     /// A fault of the scenario begins. It hits `node`, and the nodes that its effect names.
-    pub(crate) fn fault_started(&mut self, effect: &FaultEffect, node: Option<NodeId>) {
+    pub(crate) fn fault_started(
+        &mut self,
+        effect: &FaultEffect,
+        node: Option<NodeId>,
+        has_end: bool,
+    ) {
+        if !has_end {
+            self.false_positives.endless_faults.add(effect, node);
+        }
         self.examples.fault_started(&self.measurement, effect, node);
     }
 

@@ -119,7 +119,7 @@ impl Run {
     }
 
     fn finish(self, end: u64) -> Outcome {
-        self.consequences.scorer.finish(at(end))
+        self.consequences.finish(at(end))
     }
 }
 

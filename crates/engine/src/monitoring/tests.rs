@@ -138,7 +138,7 @@ impl DetectorTest {
 
     fn finish(mut self, end: u64) -> Outcome {
         self.run_until(at(end));
-        self.detector.observers.consequences.scorer.finish(at(end))
+        self.detector.observers.consequences.finish(at(end))
     }
 }
 

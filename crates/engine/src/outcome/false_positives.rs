@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hbsim_base::units::{Span, Time};
 
 use super::causes::Causes;
+use super::endless_faults::EndlessFaults;
 use super::evidence::Reason;
 use super::flicker::is_flicker;
 use super::measurement::Measurement;
@@ -37,6 +38,7 @@ pub(super) struct FalsePositives {
     downtime_nanos: u128,
     /// How many live nodes are marked down now because of a partition.
     pub down_by_partition: u32,
+    pub endless_faults: EndlessFaults,
     pub flickers: BTreeSet<(NodeId, Time)>,
 }
 
@@ -87,6 +89,7 @@ impl FalsePositives {
             first: None,
             downtime_nanos: 0,
             down_by_partition: 0,
+            endless_faults: EndlessFaults::default(),
             flickers: BTreeSet::new(),
         }
     }
@@ -204,14 +207,24 @@ impl FalsePositives {
         self.subjects.get(node).map_or(0, |subject| subject.count)
     }
 
-    pub(super) fn finish(&mut self, end: Time, outcome: &mut Outcome) {
+    pub(super) fn finish(&mut self, verdicts: &Verdicts, end: Time, outcome: &mut Outcome) {
         let measured = self.measurement.counted_span(Time::ZERO, end);
         for node in self.subjects.nodes() {
             // A live node is stuck if it is marked down for good, or for most of the time without a
             // break.
-            let since = self.subjects.get_or_default(node).falsely_down_since;
-            let is_down_for_good = self.measurement.options.has_endless_disturbance
-                && since.is_some_and(|since| end - since > measured.fraction(LASTING_SHARE));
+            let subject = self.subjects.get_or_default(node);
+            let cause = subject.reason.unwrap_or_default().cause;
+            let is_lasting = subject
+                .falsely_down_since
+                .is_some_and(|since| end - since > measured.fraction(LASTING_SHARE));
+            let cluster = self.measurement.cluster;
+            let is_down_for_good = is_lasting
+                && self.endless_faults.can_keep_down(
+                    node,
+                    cause,
+                    &verdicts.votes.voters(node),
+                    cluster,
+                );
             self.close(node, end);
             let longest = self.subjects.get_or_default(node).longest_downtime;
             if is_down_for_good || longest.times(2) > measured {

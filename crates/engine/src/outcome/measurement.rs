@@ -18,7 +18,6 @@ pub(crate) struct ScoreOptions {
     pub lists_wrong_opinions: bool,
     pub has_restarts: bool,
     pub has_planned_absences: bool,
-    pub has_endless_disturbance: bool,
 }
 
 #[derive(Clone)]

@@ -132,7 +132,7 @@ impl FaultEffect {
     }
 
     /// The sides of a partition. The nodes whose links are degraded count as a single side.
-    pub(super) fn named_sides(&self) -> &[NodeRanges] {
+    pub(crate) fn named_sides(&self) -> &[NodeRanges] {
         match self {
             FaultEffect::Partition(partition) => &partition.sides,
             FaultEffect::Degradation(degradation) => match &degradation.links {

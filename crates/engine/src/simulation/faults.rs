@@ -34,13 +34,13 @@ pub(super) fn apply_due(run: &mut EventLoop<'_, impl FullTopology, impl Detector
 
         let id = FaultId(*fault_id);
         run.state.faults.by_id.insert(id, (node, effect));
+        let has_end = !run.state.faults.endless.contains(fault_id);
         for detector in &mut run.state.detectors {
-            detector.observers.consequences.scorer.fault_started(effect, node);
+            detector.observers.consequences.scorer.fault_started(effect, node, has_end);
         }
         if let Some(node) = node
             && changes_condition(effect)
         {
-            let has_end = !run.state.faults.endless.contains(fault_id);
             run.state.facts.truth.borrow_mut().begin_fault(node, id, effect, has_end);
         } else {
             let fault = record(&mut run.state, id, node, effect, true);

@@ -57,11 +57,12 @@ pub(super) fn collect<T: FullTopology>(
 
     let mut outputs = Vec::new();
     for detector in detectors {
-        let Consequences { mut scorer, mut history, .. } = detector.observers.consequences;
+        let Consequences { verdicts, mut scorer, mut history, .. } =
+            detector.observers.consequences;
         if let Some(history) = &mut history {
             history.flickers = scorer.take_flickers();
         }
-        let outcome = scorer.finish(setup.end);
+        let outcome = scorer.finish(&verdicts, setup.end);
         let digest = Digest::of_run(&outcome, &counters.traffic);
         outputs.push(EngineOutput {
             outcome,

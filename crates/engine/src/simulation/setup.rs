@@ -3,8 +3,6 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use std::collections::BTreeSet;
-
 use hbsim_base::units::{Span, Time};
 
 use crate::event_log::{EventFilter, EventLog};
@@ -76,28 +74,6 @@ impl RunDetails {
 impl RunSetup<'_> {
     pub(super) fn has_planned_absences(&self) -> bool {
         self.plans_any(FaultEffect::is_planned_absence)
-    }
-
-    /// Whether a live node can be silenced by a fault that never ends.
-    fn has_endless_disturbance(&self) -> bool {
-        use FaultEffect::{Degradation, Partition, Pause};
-        let mut active = BTreeSet::new();
-        for (_, event) in self.faults {
-            match event {
-                FaultEvent::Begin {
-                    fault_id,
-                    effect: Pause(_) | Partition(_) | Degradation(_),
-                    ..
-                } => {
-                    active.insert(fault_id);
-                }
-                FaultEvent::Begin { .. } => (),
-                FaultEvent::End { fault_id } => {
-                    active.remove(fault_id);
-                }
-            }
-        }
-        !active.is_empty()
     }
 
     /// Whether a fault of the plan has an effect that matches.
@@ -193,7 +169,6 @@ pub(super) fn failure_detector<D: Detector>(
         lists_wrong_opinions: setup.details.wrong_opinions,
         has_restarts: setup.restart.is_some(),
         has_planned_absences: setup.has_planned_absences(),
-        has_endless_disturbance: setup.has_endless_disturbance(),
     };
 
     let mut detector = FailureDetector::new(

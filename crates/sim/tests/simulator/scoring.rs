@@ -49,3 +49,18 @@ fn a_tiny_pause_of_the_global_monitor_does_not_shorten_the_time_out_of_sight() {
         assert_metric(scenario, &[time], "out_of_sight_s", 29.885);
     }
 }
+
+#[test]
+fn a_node_is_only_stuck_down_if_an_endless_fault_can_be_the_reason() {
+    let scenario = "cluster.nodes = 2
+        faults = [{ kind = 'pause', nodes = 'n0', at = '80s', for = '25s' },
+            { kind = 'pause', nodes = 'n0', at = '90s' }]";
+    for (fault, stuck) in [
+        ("kind='degrade',nodes='all',added_latency='1us'", 0.0),
+        ("kind='partition',isolate='n1'", 0.0),
+        ("kind='partition',isolate='n0'", 1.0),
+        ("kind='pause',nodes='m0'", 1.0),
+    ] {
+        assert_metric(scenario, &[&format!("faults.1={{{fault},at='95s'}}")], "stuck_down", stuck);
+    }
+}

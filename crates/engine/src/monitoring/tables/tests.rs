@@ -110,7 +110,7 @@ impl TableTest {
 
     fn finish(mut self, end: Time) -> Outcome {
         self.run_until(end);
-        let mut outcome = self.detector.observers.consequences.scorer.finish(end);
+        let mut outcome = self.detector.observers.consequences.finish(end);
         outcome.wrong_opinions.sort_by_key(|wrong_opinion| {
             (wrong_opinion.start, wrong_opinion.pair.observer, wrong_opinion.pair.subject)
         });

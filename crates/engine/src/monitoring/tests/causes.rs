@@ -156,7 +156,7 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
             }
         }
     }
-    detector.observers.consequences.scorer.finish(at(100))
+    detector.observers.consequences.finish(at(100))
 }
 
 /// The only wrong opinion of a run.
@@ -342,7 +342,7 @@ fn decisions_of_the_protocol_have_causes_too() {
         evidence::message_missing(&mut detector, PAIR.observer, PAIR.subject, Lost, at(6));
         detector.opinion_of_protocol(PAIR, Opinion::Suspected, reason, at(8));
         detector.opinion_of_protocol(PAIR, Opinion::Dead, reason, at(9));
-        let outcome = detector.observers.consequences.scorer.finish(at(20));
+        let outcome = detector.observers.consequences.finish(at(20));
         assert_eq!(outcome.wrong_opinions[0].cause, cause);
     }
 }
@@ -430,7 +430,7 @@ fn messages_missing_on_a_silent_channel_are_a_cause() {
             }
         }
         assert_eq!(
-            detector.observers.consequences.scorer.finish(at(50)).wrong_opinions[0].cause,
+            detector.observers.consequences.finish(at(50)).wrong_opinions[0].cause,
             cause,
             "{required_channels}"
         );
