@@ -37,6 +37,7 @@ mod restarts;
 pub(crate) mod run_outcome;
 mod sampling;
 mod sight;
+mod split_brain;
 mod uptime;
 mod wrong_opinions;
 
@@ -55,7 +56,6 @@ pub(crate) use evidence::SilenceEvidence;
 use examples::Examples;
 use failures::Failures;
 use false_positives::FalsePositives;
-use gauge::Gauge;
 use leadership::LeadershipCounter;
 use measurement::Measurement;
 pub(crate) use measurement::ScoreOptions;
@@ -68,6 +68,7 @@ pub use run_outcome::{
     MAX_WRONG_OPINIONS, MissingCounts, Outcome, WrongOpinion, WrongOpinionEnd,
 };
 use sight::Sight;
+use split_brain::SplitBrains;
 use uptime::Uptime;
 use wrong_opinions::WrongOpinions;
 
@@ -86,9 +87,7 @@ pub(crate) struct Scorer {
     leadership: LeadershipCounter,
     restarts: RestartCounter,
     examples: Examples,
-    /// 1 while two nodes vote against each other, and a partition has a live node marked down.
-    split_brain: Gauge,
-    split_brains: u64,
+    split_brains: SplitBrains,
     /// How long each region had been silent when a global monitor noticed it.
     silent_regions: Durations,
     sight: Sight,
@@ -112,8 +111,7 @@ impl Scorer {
             leadership: LeadershipCounter::new(options.count_from),
             restarts: RestartCounter::new(options.count_from),
             examples: Examples::default(),
-            split_brain: Gauge::new(0, options.count_from),
-            split_brains: 0,
+            split_brains: SplitBrains::default(),
             silent_regions: Durations::default(),
             sight: Sight::new(&measurement),
             measurement,
@@ -123,7 +121,9 @@ impl Scorer {
     /// The run ends.
     pub(crate) fn finish(mut self, verdicts: &Verdicts, end: Time) -> Outcome {
         let Measurement { cluster, options, .. } = self.measurement;
-        let mut outcome = Outcome { end, split_brains: self.split_brains, ..Outcome::default() };
+        self.split_brains.end(&self.measurement, end);
+        let mut outcome =
+            Outcome { end, split_brains: self.split_brains.count, ..Outcome::default() };
         self.failures.finish(end, &mut outcome);
         self.false_positives.finish(verdicts, end, &mut outcome);
         self.wrong_opinions.finish(end, &mut outcome);
@@ -138,7 +138,7 @@ impl Scorer {
             outcome.restarts = Some(self.restarts.finish(end));
         }
         if cluster.non_members() == 0 {
-            outcome.split_brain_nanos = Some(self.split_brain.nanos_until(end));
+            outcome.split_brain_nanos = Some(self.split_brains.total.nanos().into());
         }
         if cluster.globals > 0 {
             outcome.silent_regions = Some(self.silent_regions);
@@ -194,6 +194,12 @@ impl Scorer {
                 self.causes.end_silence(Pair { observer: change.node, subject }, now);
             }
         }
+    }
+
+    /// A partition has begun or ended.
+    pub(crate) fn partitions_changed(&mut self, verdicts: &Verdicts, now: Time) {
+        self.false_positives.partitions_changed(verdicts);
+        self.votes_changed(verdicts, now);
     }
 
     /// All nodes have their new conditions.
@@ -329,12 +335,13 @@ impl Scorer {
 
     #[inline]
     pub(crate) fn votes_changed(&mut self, verdicts: &Verdicts, now: Time) {
-        let is_split =
-            self.false_positives.down_by_partition > 0 && verdicts.votes.are_any_mutual();
-        if is_split && self.split_brain.value() == 0 {
-            self.split_brains += 1;
+        let is_by_partition = self.false_positives.down_by_partition > 0;
+        let is_cut_off = is_by_partition || !self.false_positives.cut_off_too.is_empty();
+        if is_cut_off && verdicts.votes.are_any_mutual() {
+            self.split_brains.begin_or_continue(is_by_partition, now);
+        } else {
+            self.split_brains.end(&self.measurement, now);
         }
-        self.split_brain.set(is_split.into(), now);
     }
 
     pub(crate) fn verdict_changed(

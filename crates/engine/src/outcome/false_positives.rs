@@ -38,6 +38,10 @@ pub(super) struct FalsePositives {
     downtime_nanos: u128,
     /// How many live nodes are marked down now because of a partition.
     pub down_by_partition: u32,
+    /// The other live nodes that are marked down now.
+    down_otherwise: BTreeSet<NodeId>,
+    /// Those of them that a partition separates from a voter.
+    pub cut_off_too: BTreeSet<NodeId>,
     pub endless_faults: EndlessFaults,
     pub flickers: BTreeSet<(NodeId, Time)>,
 }
@@ -89,6 +93,8 @@ impl FalsePositives {
             first: None,
             downtime_nanos: 0,
             down_by_partition: 0,
+            down_otherwise: BTreeSet::new(),
+            cut_off_too: BTreeSet::new(),
             endless_faults: EndlessFaults::default(),
             flickers: BTreeSet::new(),
         }
@@ -121,7 +127,7 @@ impl FalsePositives {
 
         self.subjects.get_or_default(node).end = None;
         if is_live {
-            self.begin_downtime(node, now);
+            self.begin_downtime(node, verdicts, now);
         }
     }
 
@@ -145,7 +151,7 @@ impl FalsePositives {
         } else if change.begins(Condition::is_live) && verdicts.is_marked_down(node) {
             let subject = self.subjects.get_or_default(node);
             subject.reason.get_or_insert_with(|| causes.of_false_positive(node, verdicts, now));
-            self.begin_downtime(node, now);
+            self.begin_downtime(node, verdicts, now);
         }
     }
 
@@ -187,16 +193,37 @@ impl FalsePositives {
         }
     }
 
-    fn begin_downtime(&mut self, node: NodeId, now: Time) {
+    fn begin_downtime(&mut self, node: NodeId, verdicts: &Verdicts, now: Time) {
         let subject = self.subjects.get_or_default(node);
         subject.falsely_down_since = Some(now);
-        self.down_by_partition += u32::from(subject.is_cut_off());
+        if subject.is_cut_off() {
+            self.down_by_partition += 1;
+            return;
+        }
+        self.down_otherwise.insert(node);
+        if self.is_separated_from_voter(node, verdicts) {
+            self.cut_off_too.insert(node);
+        }
+    }
+
+    pub(super) fn partitions_changed(&mut self, verdicts: &Verdicts) {
+        let nodes = self.down_otherwise.iter().copied();
+        self.cut_off_too =
+            nodes.filter(|&node| self.is_separated_from_voter(node, verdicts)).collect();
+    }
+
+    fn is_separated_from_voter(&self, node: NodeId, verdicts: &Verdicts) -> bool {
+        let partitions = self.measurement.facts.partitions.borrow();
+        !partitions.is_empty()
+            && verdicts.votes.iter_voters(node).any(|voter| partitions.blocks(node, voter))
     }
 
     fn end_downtime(&mut self, node: NodeId, now: Time) {
         let subject = self.subjects.get_or_default(node);
         if let Some(since) = subject.falsely_down_since.take() {
             self.down_by_partition -= u32::from(subject.is_cut_off());
+            self.down_otherwise.remove(&node);
+            self.cut_off_too.remove(&node);
             subject.longest_downtime =
                 subject.longest_downtime.max(self.measurement.counted_span(since, now));
             self.downtime_nanos += self.measurement.weighted_nanos(node, since, now);

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use super::clocks::DriftChange;
 use super::fault_records::add_to_history;
 use super::node_state::NodeFlag;
-use super::state::SimulationState;
+use super::state::{SimulationState, all_consequences};
 use super::{EventLoop, conditions, tcp};
 use crate::event_log::{ActiveFault, Event};
 use crate::protocol::{
@@ -23,6 +23,7 @@ pub(super) fn apply_due(run: &mut EventLoop<'_, impl FullTopology, impl Detector
     let now = run.state.now;
     let events = run.state.agenda.take_faults(now);
     let mut changed_clocks = BTreeSet::new();
+    let mut changes_partitions = false;
 
     // Beginnings come first, so that two faults that touch leave no gap.
     for (_, event) in events {
@@ -45,6 +46,7 @@ pub(super) fn apply_due(run: &mut EventLoop<'_, impl FullTopology, impl Detector
         } else {
             let fault = record(&mut run.state, id, node, effect, true);
             begin_in_surroundings(run, &fault, &mut changed_clocks);
+            changes_partitions |= matches!(effect, FaultEffect::Partition(_));
         }
     }
 
@@ -59,9 +61,15 @@ pub(super) fn apply_due(run: &mut EventLoop<'_, impl FullTopology, impl Detector
         } else {
             let fault = record(&mut run.state, id, node, effect, false);
             end_in_surroundings(run, &fault, &mut changed_clocks);
+            changes_partitions |= matches!(effect, FaultEffect::Partition(_));
         }
     }
 
+    if changes_partitions {
+        for consequences in all_consequences(&mut run.state.detectors) {
+            consequences.scorer.partitions_changed(&consequences.verdicts, now);
+        }
+    }
     for node in changed_clocks {
         follow_clock(&mut run.state, node);
     }

@@ -64,3 +64,13 @@ fn a_node_is_only_stuck_down_if_an_endless_fault_can_be_the_reason() {
         assert_metric(scenario, &[&format!("faults.1={{{fault},at='95s'}}")], "stuck_down", stuck);
     }
 }
+
+#[test]
+fn a_long_partition_splits_the_brain_even_if_loss_came_first() {
+    let scenario = "cluster.nodes = 2
+        topology.kind = 'pairs'
+        faults = [{ kind = 'degrade', nodes = 'n0', at = '10s', for = '4s', loss = 1 },
+            { kind = 'partition', isolate = 'n0', at = '14s', for = '40s' }]";
+    assert_metric(scenario, &[], "split_brain_s", 40.0);
+    assert_metric(scenario, &["faults.1.for=100ms"], "split_brain_s", 0.0);
+}
