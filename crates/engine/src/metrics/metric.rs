@@ -146,7 +146,7 @@ metrics! {
         if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.right_s())))
             .allowing_for(|bursts| bursts.wrong_opinions),
     QueryAccuracy "query_accuracy" =>
-        Definition::from(Accuracy(|run| (run.wrong_s(), run.pair_s())))
+        Definition::from(Accuracy(|run| (run.inaccurate_s(), run.pair_s())))
             .allowing_for(|bursts| bursts.wrong_opinion_s),
 
     // Downtime, and gaps in the monitoring.

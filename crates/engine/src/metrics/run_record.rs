@@ -284,6 +284,11 @@ impl RunRecord {
         self.outcome.wrong_opinion_nanos as f64 / NANOS_PER_S
     }
 
+    /// The same, plus the time in which a node was still considered dead after its return.
+    pub(crate) fn inaccurate_s(&self) -> f64 {
+        self.wrong_s() + self.outcome.outdated_opinion_nanos as f64 / NANOS_PER_S
+    }
+
     /// The part of [`RunRecord::pair_s`] without a wrong opinion.
     pub fn right_s(&self) -> f64 {
         self.outcome.pair_nanos.saturating_sub(self.outcome.wrong_opinion_nanos) as f64

@@ -68,7 +68,7 @@ impl Digest {
         for nanos in [
             outcome.undetected_downtime_nanos,
             outcome.false_downtime_nanos,
-            outcome.wrong_opinion_nanos,
+            outcome.wrong_opinion_nanos + outcome.outdated_opinion_nanos,
             outcome.pair_nanos,
             outcome.node_nanos - outcome.unwatched_node_nanos,
             outcome.unmonitored_nanos.unwrap_or(0),

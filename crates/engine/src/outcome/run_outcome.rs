@@ -58,6 +58,9 @@ pub struct Outcome {
     /// The same as `wrong_opinions_ended`, plus those that began in the warm-up and ended after it.
     /// So this is the count that goes with `wrong_opinion_nanos`.
     pub wrong_opinion_ends: u64,
+    /// The time during which observers still considered a node dead after its return, summed over
+    /// all pairs.
+    pub outdated_opinion_nanos: u128,
     /// The time during which both nodes of a pair were up, summed over all pairs.
     pub pair_nanos: u128,
     /// The time during which nodes were up, summed over all nodes whose crashes count.

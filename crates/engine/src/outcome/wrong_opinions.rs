@@ -20,6 +20,8 @@ pub(super) struct WrongOpinions {
     opinions: Opinions,
     /// The causes of the present wrong opinions, by subject and observer, as far as needed.
     details: NodeMap<Box<NodeMap<Box<Details>>>>,
+    /// The observers that still consider a subject dead after its return, and when that was.
+    outdated: NodeMap<Box<NodeMap<Time>>>,
     records: Vec<WrongOpinion>,
     sums: Sums,
 }
@@ -33,6 +35,7 @@ struct Sums {
     at_start: u64,
     flaps: u64,
     nanos: u128,
+    outdated_nanos: u128,
     ended: u64,
     ended_from_warm_up: u64,
     /// By entry, without weights. Only a sample has these.
@@ -53,6 +56,7 @@ impl WrongOpinions {
             measurement: measurement.clone(),
             opinions: Opinions::new(row_of),
             details: NodeMap::default(),
+            outdated: NodeMap::default(),
             records: Vec::new(),
             sums: Sums { by_entry: vec![0; sample_size], ..Sums::default() },
         }
@@ -138,6 +142,8 @@ impl WrongOpinions {
         let before = std::mem::replace(last, LastOpinion { belief: Belief::Trusted, since: now });
         if before.belief == Belief::WronglyDead {
             self.count(pair, since, now, WrongOpinionEnd::Corrected);
+        } else {
+            self.end_if_outdated(pair, now);
         }
         true
     }
@@ -167,6 +173,19 @@ impl WrongOpinions {
                     WrongOpinionEnd::SubjectCrashed,
                 );
             }
+        } else if change.begins(Condition::is_live) {
+            for observer in self.opinions.considering_dead(node) {
+                self.outdated.get_or_default(node).insert(observer, now);
+            }
+        }
+    }
+
+    /// An outdated opinion is no new mistake, so only its time counts.
+    fn end_if_outdated(&mut self, pair: Pair, now: Time) {
+        if let Some(by_observer) = self.outdated.get_mut(pair.subject)
+            && let Some(since) = by_observer.remove(pair.observer)
+        {
+            self.sums.outdated_nanos += self.measurement.weighted_nanos(pair.subject, since, now);
         }
     }
 
@@ -178,6 +197,8 @@ impl WrongOpinions {
             last.belief = Belief::Dead;
             let since = last.since;
             self.count(pair, since, now, ending);
+        } else {
+            self.end_if_outdated(pair, now);
         }
     }
 
@@ -237,6 +258,11 @@ impl WrongOpinions {
         for pair in self.opinions.wrong_pairs() {
             self.end_if_wrong(pair, end, WrongOpinionEnd::RunEnded);
         }
+        for (subject, by_observer) in self.outdated.iter() {
+            for (_, &since) in by_observer.iter() {
+                self.sums.outdated_nanos += self.measurement.weighted_nanos(subject, since, end);
+            }
+        }
         let sums = &self.sums;
         outcome.wrong_opinions = std::mem::take(&mut self.records);
         outcome.wrong_opinions_checksum = sums.checksum;
@@ -246,6 +272,7 @@ impl WrongOpinions {
         outcome.wrong_opinions_ended = sums.ended;
         outcome.wrong_opinion_ends = sums.ended + sums.ended_from_warm_up;
         outcome.wrong_opinion_nanos = sums.nanos;
+        outcome.outdated_opinion_nanos = sums.outdated_nanos;
         outcome.flaps = sums.flaps;
     }
 }

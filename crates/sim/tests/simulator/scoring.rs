@@ -74,3 +74,10 @@ fn a_long_partition_splits_the_brain_even_if_loss_came_first() {
     assert_metric(scenario, &[], "split_brain_s", 40.0);
     assert_metric(scenario, &["faults.1.for=100ms"], "split_brain_s", 0.0);
 }
+
+#[test]
+fn a_tiny_crash_does_not_improve_the_accuracy() {
+    let scenario = "faults = [{ kind = 'partition', isolate = 'n0', at = '10s' },
+            { kind = 'crash', nodes = 'n0', at = '20s', for = '1ms' }]";
+    assert_metric(scenario, &[], "query_accuracy", 0.12);
+}

@@ -95,7 +95,10 @@ fn assert_causes_sum_to_totals(run: &RunRecord) {
     }
     let has_causes = !run.possible.opinions_without_causes;
     assert_eq!(causes.map(|count| count * u64::from(has_causes)), outcome.wrong_opinions_by_cause);
-    assert!(outcome.wrong_opinion_nanos <= outcome.pair_nanos, "{outcome:?}");
+    assert!(
+        outcome.wrong_opinion_nanos + outcome.outdated_opinion_nanos <= outcome.pair_nanos,
+        "{outcome:?}"
+    );
     let estimates = Estimates::of(std::slice::from_ref(run));
     let value = |name: &str| {
         estimates.get(Metric::from_name(name).expect("a metric")).map(|estimate| estimate.value)
