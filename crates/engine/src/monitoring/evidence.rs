@@ -30,8 +30,9 @@ pub(crate) fn message_missing(
         match reason {
             MissingReason::Lost => recent_faults.message_lost([sender, receiver], sent),
             MissingReason::Queued => recent_faults.message_queued(receiver, sent),
-            // Pauses and partitions are recorded when they begin, and not for each message.
-            MissingReason::ReceiverPaused | MissingReason::Blocked => (),
+            MissingReason::Blocked => recent_faults.message_blocked([sender, receiver], sent),
+            // Pauses are recorded when they begin, and not for each message.
+            MissingReason::ReceiverPaused => (),
         }
     }
     if !detector.observers.consequences.scorer.wants_evidence() {

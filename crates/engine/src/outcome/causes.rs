@@ -28,6 +28,8 @@ pub(crate) struct Causes {
     pub(super) downtimes: Interruptions,
     /// In gossip, a pause or a partition must last this long to be a cause.
     shortest_fault: Span,
+    /// In gossip, how long the detector waits at first.
+    timeout: Span,
     /// Only gossip keeps these.
     pub recent_faults: Option<RecentFaults>,
     /// When an observer last gave up on a subject of which it had not heard in the whole run.
@@ -52,6 +54,7 @@ impl Causes {
             measurement: measurement.clone(),
             last_silences: NodeMap::table(),
             shortest_fault: Span::ZERO,
+            timeout: Span::ZERO,
             pauses: Interruptions::new(negligible),
             downtimes: Interruptions::new(negligible),
             recent_faults: measurement.is_gossip.then(|| RecentFaults::new(measurement)),
@@ -64,6 +67,7 @@ impl Causes {
     pub(crate) fn set_timeout(&mut self, timeout: Span) {
         /// This is less than half, because a detector may learn a shorter timeout.
         const LITTLE: f64 = 0.25;
+        self.timeout = timeout;
         self.shortest_fault =
             (timeout - timeout.min(self.measurement.time_to_spread)).fraction(LITTLE);
     }
@@ -197,8 +201,16 @@ impl Causes {
         let of_either = |silenced: fn(&RecentFaults, NodeId, Time) -> Span| {
             silenced(recent, observer, now).max(silenced(recent, subject, now))
         };
-        let separations =
-            self.measurement.facts.partitions.borrow().separations(observer, subject, from);
+        // The backoff of TCP blocks messages long after the end of a partition.
+        let mut separated_from = from;
+        if recent.was_blocked(subject, now) && recent.was_blocked(observer, now) {
+            separated_from = Time::from_nanos(from.nanos().saturating_sub(self.timeout.nanos()));
+        }
+        let separations = self.measurement.facts.partitions.borrow().separations(
+            observer,
+            subject,
+            separated_from,
+        );
 
         let lengths = [
             (Cause::Partition, longest(&separations)),

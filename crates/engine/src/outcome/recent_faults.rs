@@ -12,6 +12,7 @@ use crate::protocol::NodeId;
 pub(crate) struct RecentFaults {
     losses: Vec<Rounds>,
     waits: Vec<Rounds>,
+    blocks: Vec<Rounds>,
     interval: Span,
     rounds_to_spread: u32,
 }
@@ -44,6 +45,7 @@ impl RecentFaults {
         RecentFaults {
             losses: vec![Rounds::default(); cluster.nodes() as usize],
             waits: vec![Rounds::default(); cluster.nodes() as usize],
+            blocks: vec![Rounds::default(); cluster.nodes() as usize],
             interval: properties.heartbeats.interval,
             rounds_to_spread: cluster.rounds_to_spread(),
         }
@@ -59,6 +61,18 @@ impl RecentFaults {
         for node in ends {
             self.losses[node.index()].insert(round);
         }
+    }
+
+    /// A message has met a partition, or waits for the backoff of TCP after one.
+    pub(crate) fn message_blocked(&mut self, ends: [NodeId; 2], sent: Time) {
+        let round = self.round_at(sent);
+        for node in ends {
+            self.blocks[node.index()].insert(round);
+        }
+    }
+
+    pub(super) fn was_blocked(&self, node: NodeId, now: Time) -> bool {
+        self.count_recent(self.blocks[node.index()], now) > 0
     }
 
     /// About how long losses have silenced a member: its lossy rounds beyond half of all.

@@ -81,3 +81,13 @@ fn a_tiny_crash_does_not_improve_the_accuracy() {
             { kind = 'crash', nodes = 'n0', at = '20s', for = '1ms' }]";
     assert_metric(scenario, &[], "query_accuracy", 0.12);
 }
+
+#[test]
+fn gossip_blames_the_backoff_of_tcp_on_its_partition() {
+    let scenario = "cluster.nodes = 3
+        topology.kind = 'gossip'
+        detector = { kind = 'timeout', timeout = '22s' }
+        network.transport = 'tcp'
+        faults = [{ kind = 'partition', isolate = 'n0', at = '10s', for = '15s' }]";
+    assert_metric(scenario, &[], "false_positives_partition", 1.0);
+}
