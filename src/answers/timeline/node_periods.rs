@@ -183,9 +183,17 @@ impl<'a> NodePeriods<'a> {
                 && pair.subject == node
                 && let Some(verdict) = marked_down.iter().find(|period| period.contains(&vote.from))
             {
+                // A verdict outlasts its last vote while nobody can decide.
+                let is_last = self.history.is_some()
+                    && vote.until < verdict.end
+                    && !self.all.iter().any(|other| {
+                        matches!(other.event, Event::DeclaredDead(later) if later.subject == node)
+                            && (other.from..other.until).contains(&vote.until)
+                    });
+                let until = if is_last { self.end } else { vote.until };
                 verdicts.push(Distrust {
                     observer: self.scenario.node_name(pair.observer),
-                    time: in_seconds(vote.from, vote.until.min(verdict.end)),
+                    time: in_seconds(vote.from, until.min(verdict.end)),
                     is_dead: true,
                 });
             }

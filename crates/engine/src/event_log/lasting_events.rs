@@ -32,8 +32,7 @@ impl State {
     const MIN: State = State::Paused(PauseScope::Process);
 
     fn ends_with_crash(self) -> bool {
-        use State::*;
-        matches!(self, Paused(_) | Hung | Starting | ElectionRole | Opinion(_) | VerdictDelayed(_))
+        !matches!(self, State::Down | State::Absent | State::OtherFault(_))
     }
 }
 
@@ -99,6 +98,9 @@ impl LastingEvents {
         let mut ended_states = vec![state];
         if let State::Opinion(subject) = state {
             ended_states.push(State::VerdictDelayed(subject));
+            if matches!(logged_event.event, Event::WatchingEnded(_)) {
+                ended_states.push(State::DeclaredDead(subject));
+            }
         } else if logged_event.event.ends_process() {
             ended_states.extend(self.states_of(node).filter(|state| state.ends_with_crash()));
         }
@@ -132,14 +134,16 @@ impl LastingEvents {
         present == opinion || (present, opinion) == (Opinion::Dead, Opinion::Suspected)
     }
 
-    /// The pairs in which `observer` does not trust the subject.
+    /// The pairs in which `observer` does not trust the subject, or has declared it dead.
     pub(super) fn opinions_of(&self, observer: NodeId) -> Vec<Pair> {
         let mut pairs = Vec::new();
         for state in self.states_of(Some(observer)) {
-            if let State::Opinion(subject) = state {
+            if let State::Opinion(subject) | State::DeclaredDead(subject) = state {
                 pairs.push(Pair { observer, subject });
             }
         }
+        pairs.sort_by_key(|pair| pair.subject);
+        pairs.dedup();
         pairs
     }
 

@@ -157,3 +157,16 @@ fn periods_end_with_the_event_that_ends_them_or_with_the_log() {
         periods.iter().map(|period| [period.from, period.until].map(Time::nanos)).collect();
     assert_eq!(periods, [[5, 60], [20, 30], [30, 50], [40, 50], [50, 100]]);
 }
+
+#[test]
+fn a_vote_ends_with_the_crash_of_its_node() {
+    for shows_crash in [true, false] {
+        let events = vec![
+            (1, Event::DeclaredDead(Pair { observer: N1, subject: N0 })),
+            (2, Event::FaultStarted(crash(N1))),
+            (3, Event::FaultEnded(crash(N1))),
+        ];
+        let recorded = record(99, move |event| shows_crash || event.subject() == Some(N0), events);
+        assert!(recorded.active_before.is_empty(), "{shows_crash}");
+    }
+}
