@@ -298,7 +298,6 @@ impl Scenario {
         let mut properties = self.topology_properties();
         properties.heartbeats.gap_after_failure = time_scale::longest_gap_after_failure(self);
         properties.heartbeats.negligible_delay = time_scale::negligible_delay(self);
-        properties.heartbeats.timeout = Span::from_seconds(self.time_scale().timeout);
         properties.heartbeats.first_within = time_scale::time_to_first_heartbeat(self, &properties);
         properties
     }

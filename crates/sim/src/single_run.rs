@@ -379,6 +379,7 @@ fn monitoring_policy(scenario: &Scenario) -> MonitoringPolicy<AnyDetector<'_>> {
         at_deadline: scenario.detector.at_deadline,
         timestamp: scenario.detector.timestamp,
         max_latency: scenario.detector.cutoff.unwrap_or(Span::LONGEST),
+        usual_timeout: Span::from_seconds(scenario.time_scale().timeout),
         accepts_late_replies: scenario.waits_for_any_reply(),
         verdict: scenario.verdict.policy.unwrap_or(VerdictPolicy::IMMEDIATE),
     }

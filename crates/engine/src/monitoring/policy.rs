@@ -88,6 +88,8 @@ pub struct MonitoringPolicy<D> {
     pub timestamp: HeartbeatTimestamp,
     /// Heartbeats that travelled longer than this are ignored.
     pub max_latency: Span,
+    /// About how long a node may be silent. Only the score reads it.
+    pub usual_timeout: Span,
     /// Whether the reply to a failed probe is a sign of life, whatever the detector is.
     pub accepts_late_replies: bool,
     /// What follows a suspicion.

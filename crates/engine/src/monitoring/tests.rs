@@ -55,6 +55,7 @@ pub(super) fn policy_with<D>(detector: D) -> MonitoringPolicy<D> {
         at_deadline: AtDeadline::InTime,
         timestamp: HeartbeatTimestamp::Arrival,
         max_latency: Span::LONGEST,
+        usual_timeout: Span::ZERO,
         accepts_late_replies: false,
         verdict: VerdictPolicy::IMMEDIATE,
     }

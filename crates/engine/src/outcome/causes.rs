@@ -28,8 +28,6 @@ pub(crate) struct Causes {
     pub(super) downtimes: Interruptions,
     /// In gossip, a pause or a partition must last this long to be a cause.
     shortest_fault: Span,
-    /// In gossip, how long the detector waits at first.
-    timeout: Span,
     /// Only gossip keeps these.
     pub recent_faults: Option<RecentFaults>,
     /// When an observer last gave up on a subject of which it had not heard in the whole run.
@@ -54,7 +52,6 @@ impl Causes {
             measurement: measurement.clone(),
             last_silences: NodeMap::table(),
             shortest_fault: Span::ZERO,
-            timeout: Span::ZERO,
             pauses: Interruptions::new(negligible),
             downtimes: Interruptions::new(negligible),
             recent_faults: measurement.is_gossip.then(|| RecentFaults::new(measurement)),
@@ -67,7 +64,6 @@ impl Causes {
     pub(crate) fn set_timeout(&mut self, timeout: Span) {
         /// This is less than half, because a detector may learn a shorter timeout.
         const LITTLE: f64 = 0.25;
-        self.timeout = timeout;
         self.shortest_fault =
             (timeout - timeout.min(self.measurement.time_to_spread)).fraction(LITTLE);
     }
@@ -133,9 +129,9 @@ impl Causes {
 
         // A report of the silence can still be on its way. In SWIM, others keep a suspicion for much
         // longer, but no verdict comes without a silence.
-        let Measurement { properties, time_to_spread, .. } = &self.measurement;
+        let Measurement { properties, options, time_to_spread, .. } = &self.measurement;
         let may_be_reported = properties.detects_failures_itself()
-            || now - silence.ended <= properties.heartbeats.timeout.max(*time_to_spread);
+            || now - silence.ended <= options.timeout.max(*time_to_spread);
         if may_be_reported || !silence.observers.is_empty() {
             silence.reason
         } else {
@@ -204,7 +200,8 @@ impl Causes {
         // The backoff of TCP blocks messages long after the end of a partition.
         let mut separated_from = from;
         if recent.was_blocked(subject, now) && recent.was_blocked(observer, now) {
-            separated_from = Time::from_nanos(from.nanos().saturating_sub(self.timeout.nanos()));
+            let timeout = self.measurement.options.timeout;
+            separated_from = Time::from_nanos(from.nanos().saturating_sub(timeout.nanos()));
         }
         let separations = self.measurement.facts.partitions.borrow().separations(
             observer,

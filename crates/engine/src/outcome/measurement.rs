@@ -12,6 +12,8 @@ use crate::run_facts::RunFacts;
 pub(crate) struct ScoreOptions {
     /// The end of the warm-up. Results count from here on.
     pub count_from: Time,
+    /// About how long this detector lets a node be silent.
+    pub timeout: Span,
     /// Whether it takes more than one heartbeat to withdraw a verdict.
     pub requires_recovery: bool,
     /// Whether the outcome has a record of each wrong opinion.

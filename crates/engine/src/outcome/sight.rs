@@ -121,6 +121,6 @@ impl Sight {
     }
 
     fn is_long_overdue(&self, due: Time, now: Time) -> bool {
-        now > due.saturating_add(self.measurement.properties.heartbeats.timeout)
+        now > due.saturating_add(self.measurement.options.timeout)
     }
 }

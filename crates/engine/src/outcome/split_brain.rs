@@ -27,7 +27,7 @@ impl SplitBrains {
     #[inline]
     pub(super) fn end(&mut self, measurement: &Measurement, now: Time) {
         let Some(since) = self.since.take() else { return };
-        if self.is_by_partition || now - since > measurement.properties.heartbeats.timeout {
+        if self.is_by_partition || now - since > measurement.options.timeout {
             self.count += 1;
             self.total += measurement.counted_span(since, now);
         }

@@ -47,8 +47,6 @@ pub struct Heartbeats {
     pub gap_after_failure: Span,
     /// A shorter wait is hardly ever the cause of a silence. The scenario sets it for a run.
     pub negligible_delay: Span,
-    /// About how long a node may be silent. The scenario sets it for a run, and only the score reads it.
-    pub timeout: Span,
     /// Without a fault, the cluster hears of a node within this time. The scenario sets it for a run.
     pub first_within: Span,
     /// Whether observers send requests and nodes answer. Then a paused observer is itself the

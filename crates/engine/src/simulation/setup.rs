@@ -165,6 +165,7 @@ pub(super) fn failure_detector<D: Detector>(
     let RunSetup { network, random_streams, count_from, .. } = *setup;
     let score_options = ScoreOptions {
         count_from,
+        timeout: policy.usual_timeout,
         requires_recovery: policy.verdict.requires_recovery(),
         lists_wrong_opinions: setup.details.wrong_opinions,
         has_restarts: setup.restart.is_some(),

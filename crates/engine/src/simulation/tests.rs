@@ -159,6 +159,7 @@ fn simulate_topology<T: FullTopology>(
         at_deadline: AtDeadline::InTime,
         timestamp: HeartbeatTimestamp::Arrival,
         max_latency: Span::LONGEST,
+        usual_timeout: Span::ZERO,
         accepts_late_replies: false,
         verdict,
     };

@@ -47,6 +47,7 @@ impl RateLimitTest {
             at_deadline: AtDeadline::Late,
             timestamp: HeartbeatTimestamp::Arrival,
             max_latency: Span::LONGEST,
+            usual_timeout: Span::ZERO,
             accepts_late_replies: false,
             verdict,
         };
