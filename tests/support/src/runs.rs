@@ -1,5 +1,7 @@
 //! Reads and simulates scenarios, on one thread, because tests run in parallel.
 
+use std::ops::RangeInclusive;
+
 use hbsim_base::config::{Document, InputFiles};
 use hbsim_engine::control::RunControl;
 use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
@@ -57,6 +59,24 @@ pub fn compare(rows: &[Row<'_>]) {
             if (found - known).abs() > 0.02 * known {
                 wrong.push(format!("{name} {changes:?}: {metric} is {found}, not {known}"));
             }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// One monitor watches two nodes for five minutes.
+pub const SMALL_CLUSTER: &str = "duration = '5m'\nwarmup = '0s'\ncluster.nodes = 2\n\
+    topology = { kind = 'centralized', interval = '1s' }\n\
+    detector = { kind = 'timeout', timeout = '3s' }";
+
+/// Each row has changes to [`SMALL_CLUSTER`], a metric, and the range of its value in one run.
+pub fn check_small_cluster(rows: &[(&[&str], &str, RangeInclusive<f64>)]) {
+    let mut wrong = Vec::new();
+    for (changes, metric, range) in rows {
+        let run = first_run(&read_with(SMALL_CLUSTER, project().into(), changes));
+        let found = Estimates::of(&[run]).value(Metric::from_name(metric).expect(metric));
+        if !found.is_some_and(|found| range.contains(&found)) {
+            wrong.push(format!("{changes:?}: {metric} is {found:?}, not in {range:?}"));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));

@@ -292,9 +292,10 @@ impl Lease {
         let Some(record) = member.record else { return send_to_store(context, Message::Read) };
 
         // Usually the detector decides. But a node does not watch itself, so if the lease is in its
-        // own name, it waits for as long as a holder needs to stop leading.
-        let is_own_expired = record.holder == Some(context.me())
-            && context.now() - member.seen_at > self.time_to_stop();
+        // own name, it waits for the duration of the lease.
+        let duration = self.duration.unwrap_or(self.time_to_stop());
+        let is_own_expired =
+            record.holder == Some(context.me()) && context.now() - member.seen_at > duration;
         if member.is_lease_expired || is_own_expired {
             self.acquire(member, context, record);
         } else {
@@ -458,6 +459,10 @@ hbsim_base::table! {
         demotion_takes: Span = default(Span::ZERO),
         /// The shortest and the longest time after which a candidate reads the lease again.
         poll_every: Option<MinMax<Span>> = optional().above(0).or("the store tells all nodes"),
+        /// The silence that the detector tolerates, if that is known in advance. The scenario sets
+        /// it, because the detector is read after the topology.
+        #[serde(skip)]
+        pub duration: Option<Span> => None,
     }
     check Lease::check;
 }

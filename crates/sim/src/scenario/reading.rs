@@ -136,7 +136,7 @@ pub(super) fn read_scenario(
         warmup,
         replications,
     } = keys?;
-    let scenario = Scenario {
+    let mut scenario = Scenario {
         name,
         about: about.0,
         notice: notice.0,
@@ -169,8 +169,16 @@ pub(super) fn read_scenario(
     if !table.has_errors() {
         check_jitter(&scenario, table);
         check_connection_per_request(&scenario, table);
+        set_lease_duration(&mut scenario);
     }
     Some(scenario)
+}
+
+/// A lease lasts for as long as the detector tolerates a silence.
+fn set_lease_duration(scenario: &mut Scenario) {
+    let TopologyConfig::Lease(mut lease) = scenario.topology.clone() else { return };
+    lease.duration = scenario.detector_silence().map(|silence| silence.min);
+    scenario.topology = TopologyConfig::Lease(lease);
 }
 
 /// Two detectors need sequence numbers, which they derive from the times of sending. That fails if a

@@ -1,7 +1,7 @@
 //! How a leader or a monitor loses its role when it is cut off.
 
 use hbsim_sim::{Estimates, Metric};
-use hbsim_test_support::runs::{all_runs, first_run, read};
+use hbsim_test_support::runs::{all_runs, check_small_cluster, first_run, read};
 
 #[test]
 fn a_lease_changes_hands_once_even_if_messages_take_no_time() {
@@ -57,4 +57,14 @@ fn a_renewal_is_tried_again_within_its_deadline() {
         let results = with_lease_of_a_minute("interval = '10s'", world);
         assert_eq!(results.total(Metric::FalsePositives), 0.0, "{world}");
     }
+}
+
+#[test]
+fn a_former_holder_waits_for_the_lease_like_any_candidate() {
+    const POLLED: &str = "topology={kind='lease',poll_every=['2s','2s']}";
+    const OUTAGE: &str = "faults=[{kind='partition',isolate='leader',at='10s',for='3s'}]";
+    check_small_cluster(&[
+        (&[POLLED, OUTAGE, "detector.timeout=30s"], "leaderless_s", 28.0..=34.0),
+        (&[POLLED, OUTAGE, "detector={kind='misses',misses=30}"], "leaderless_s", 28.0..=34.0),
+    ]);
 }
