@@ -170,6 +170,7 @@ pub(super) fn read_scenario(
         check_jitter(&scenario, table);
         check_connection_per_request(&scenario, table);
         set_lease_duration(&mut scenario);
+        check_lease_duration(&scenario, table);
     }
     Some(scenario)
 }
@@ -179,6 +180,21 @@ fn set_lease_duration(scenario: &mut Scenario) {
     let TopologyConfig::Lease(mut lease) = scenario.topology.clone() else { return };
     lease.duration = scenario.detector_silence().map(|silence| silence.min);
     scenario.topology = TopologyConfig::Lease(lease);
+}
+
+/// A lease that expires at once would change hands without end, while hardly any time passes.
+fn check_lease_duration(scenario: &Scenario, table: &TableReader<'_>) {
+    const MOST_LEASES_PER_INTERVAL: u64 = 100;
+
+    let TopologyConfig::Lease(lease) = &scenario.topology else { return };
+    let interval = scenario.topology_model().heartbeat_schedule.interval;
+    if let Some(duration) = lease.duration
+        && duration.times(MOST_LEASES_PER_INTERVAL) < interval
+    {
+        let reason = format!("the lease would expire after {duration}, long before its renewal");
+        let help = format!("let the detector wait for longer than the interval of {interval}");
+        table.report("detector", reason, help);
+    }
 }
 
 /// Two detectors need sequence numbers, which they derive from the times of sending. That fails if a

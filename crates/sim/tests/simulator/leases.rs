@@ -1,5 +1,7 @@
 //! How a leader or a monitor loses its role when it is cut off.
 
+use hbsim_base::config::{Document, InputFiles};
+use hbsim_sim::scenario::Scenario;
 use hbsim_sim::{Estimates, Metric};
 use hbsim_test_support::runs::{all_runs, check_small_cluster, first_run, read};
 
@@ -67,4 +69,15 @@ fn a_former_holder_waits_for_the_lease_like_any_candidate() {
         (&[POLLED, OUTAGE, "detector.timeout=30s"], "leaderless_s", 28.0..=34.0),
         (&[POLLED, OUTAGE, "detector={kind='misses',misses=30}"], "leaderless_s", 28.0..=34.0),
     ]);
+}
+
+#[test]
+fn a_lease_that_expires_at_once_is_refused() {
+    for keys in ["'timeout', timeout = '1ns'", "'phi', threshold = 1e-9, min_deviation = '5s'"] {
+        let text =
+            format!("cluster.nodes = 2\ntopology.kind = 'lease'\ndetector = {{ kind = {keys} }}");
+        let document = Document::parse("test.toml", &text).expect("it is TOML");
+        let error = Scenario::read(&document, InputFiles::from_files(Vec::new())).expect_err(keys);
+        assert!(error.to_string().contains("long before its renewal"), "{error}");
+    }
 }
