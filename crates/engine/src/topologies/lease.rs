@@ -420,7 +420,7 @@ fn report_change_to_detector(
     previous_holder: Option<NodeId>,
     record: Record,
 ) {
-    member.is_lease_expired = false;
+    let was_expired = std::mem::take(&mut member.is_lease_expired);
     let me = context.me();
     let is_new_holder = previous_holder != record.holder;
 
@@ -434,7 +434,9 @@ fn report_change_to_detector(
     if let Some(holder) = record.holder
         && holder != me
     {
-        if is_new_holder {
+        // A renewed lease is valid at once. During a probation, the detector would still consider
+        // the holder dead, and so would not report the next expiry.
+        if is_new_holder || was_expired {
             context.watch(holder);
         }
         context.heartbeat_received(holder, record.written);

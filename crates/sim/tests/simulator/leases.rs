@@ -81,3 +81,19 @@ fn a_lease_that_expires_at_once_is_refused() {
         assert!(error.to_string().contains("long before its renewal"), "{error}");
     }
 }
+
+#[test]
+fn a_lease_can_expire_again_during_a_probation() {
+    check_small_cluster(&[(
+        &[
+            "topology={kind='lease',poll_every=['2s','2s']}",
+            "topology.renew_deadline=10s",
+            "detector.timeout=15s",
+            "verdict.probation=30s",
+            "faults=[{kind='partition',isolate='n1',at='10s',for='20s'},\
+                 {kind='crash',nodes='leader',at='40s'}]",
+        ],
+        "leaderless_s",
+        14.0..=20.0,
+    )]);
+}
