@@ -97,3 +97,16 @@ fn a_lease_can_expire_again_during_a_probation() {
         14.0..=20.0,
     )]);
 }
+
+#[test]
+fn a_former_holder_stays_dead_when_the_store_restarts() {
+    check_small_cluster(&[(
+        &[
+            "topology.kind=lease",
+            "faults=[{kind='crash',nodes='leader',at='10s'},\
+                 {kind='crash',nodes='m0',at='30s',for='1s'}]",
+        ],
+        "undetected_downtime_s",
+        2.0..=4.0,
+    )]);
+}

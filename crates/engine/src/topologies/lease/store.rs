@@ -11,6 +11,7 @@ use super::{Lease, Message, Record};
 use crate::protocol::{Context, NodeId};
 
 /// The state of the store.
+#[derive(Default, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Store {
     record: Record,
     /// Former holders that have been silent since they lost the lease.
@@ -18,22 +19,30 @@ pub(crate) struct Store {
 }
 
 impl Store {
-    /// The record survives a restart. A store that watches gives its holder a full lease again, as
+    /// The state survives a restart. A store that watches gives its holder a full lease again, as
     /// etcd does.
     pub(super) fn start(config: &Lease, context: &mut impl Context<Lease>) -> Store {
         // At the first start, the disk is empty.
-        let record: Record = postcard::from_bytes(context.disk()).unwrap_or_default();
-        if let Some(holder) = record.holder
+        let store: Store = postcard::from_bytes(context.disk()).unwrap_or_default();
+        if let Some(holder) = store.record.holder
             && config.store_watches()
         {
             context.watch(holder);
         }
-        Store { record, dead_holders: BTreeSet::new() }
+        // Nobody watches former holders, so no timeout would bring these verdicts back.
+        for &holder in &store.dead_holders {
+            context.declare_dead(holder);
+        }
+        store
     }
 
     fn write(&mut self, context: &mut impl Context<Lease>, holder: Option<NodeId>) {
         self.record = Record { holder, written: context.now() };
-        *context.disk() = postcard::to_stdvec(&self.record).expect("numbers can be written");
+        self.save(context);
+    }
+
+    fn save(&self, context: &mut impl Context<Lease>) {
+        *context.disk() = postcard::to_stdvec(self).expect("numbers can be written");
     }
 
     #[inline]
@@ -46,6 +55,7 @@ impl Store {
         message: Message,
     ) {
         if self.dead_holders.remove(&from) {
+            self.save(context);
             context.declare_alive(from);
             context.unwatch(from);
         }
