@@ -77,9 +77,9 @@ pub(crate) enum Message {
 /// A list of all nodes that the sender considers dead.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct DeadList {
-    /// The nodes, sorted by id.
+    /// The dead nodes, sorted by id. In an incomplete report, those known to be alive follow.
     dead: PayloadId,
-    /// The number of nodes.
+    /// The number of dead nodes.
     count: u32,
     /// Whether all other nodes are alive. Otherwise the sender may not know their state yet.
     complete: bool,

@@ -7,6 +7,7 @@ mod entrance;
 mod fast_path;
 mod fault_plans;
 mod generated;
+mod healing;
 mod intervals;
 mod known_answers;
 mod laws;

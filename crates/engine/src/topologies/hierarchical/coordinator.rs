@@ -5,7 +5,8 @@
 //! takes over *inherits* this death: n1 stays dead until it sends a heartbeat. The new coordinator
 //! has not heard from any member yet, so its [`Roster`] tracks which of them have sent a heartbeat
 //! or timed out since. Until all have, its reports are marked as incomplete, which tells the
-//! receivers that a member that is not listed may be dead, too.
+//! receivers that a member that is not listed may be dead, too. Such a report also lists the
+//! members that are known to be alive.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -160,11 +161,18 @@ impl Coordinator {
             return;
         }
 
-        let list = DeadList {
-            dead: context.store_payload(&self.active.dead),
-            count: self.active.dead.len() as u32,
-            complete: self.active.roster.unknown == 0,
-        };
+        let ActiveState { dead, roster, .. } = &self.active;
+        let complete = roster.unknown == 0;
+        let mut listed = dead.clone();
+        if !complete {
+            for (member, is_unknown) in self.members.clone().map(NodeId).zip(&roster.is_unknown) {
+                if !is_unknown && dead.binary_search(&member).is_err() {
+                    listed.push(member);
+                }
+            }
+        }
+        let list =
+            DeadList { dead: context.store_payload(&listed), count: dead.len() as u32, complete };
         self.send_to_globals_and_standbys(context, Message::Report(list));
 
         if self.failover_state.is_some() {

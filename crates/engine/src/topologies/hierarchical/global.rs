@@ -154,8 +154,7 @@ impl Global {
         );
 
         if config.silent_region == SilentRegion::Dead {
-            // The silence counts as a report of all members. The next complete report corrects
-            // that, but the first reports after a takeover or restart can be incomplete.
+            // The silence counts as a report of all members. Later reports correct that.
             let members =
                 Vec::from_iter(config.members_by_region[region_index as usize].clone().map(NodeId));
             let complete = false;

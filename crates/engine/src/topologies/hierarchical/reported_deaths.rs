@@ -12,7 +12,7 @@
 //! complete list [n2]    6 s       n2
 //! ```
 //!
-//! An incomplete list only adds deaths, and says nothing about the members that it leaves out.
+//! An incomplete list names both dead and live members, and says nothing about the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -47,7 +47,14 @@ impl ReportedDeaths {
                 if is_new { vec![vote] } else { Vec::new() }
             }
             Message::Report(list) | Message::VoteList(list) => {
-                self.apply_list(sent, context.payload(list.dead), list.complete)
+                let (dead, alive) = context.payload(list.dead).split_at(list.count as usize);
+                let mut changes = self.apply_list(sent, dead, list.complete);
+                for &subject in alive {
+                    if self.dead.contains(&subject) && self.apply_change(sent, subject, false) {
+                        changes.push(Vote { subject, dead: false });
+                    }
+                }
+                changes
             }
             _ => Vec::new(),
         }

@@ -278,8 +278,8 @@ fn a_standby_takes_over_and_members_send_their_heartbeats_to_it() {
         second.receive(8_000, "n0", Message::Heartbeat).output(),
         "heartbeat from n0, sent 7.99s"
     );
-    let list =
-        "Report(DeadList { dead: PayloadId(0), count: 1, complete: false }) with [NodeId(1)]";
+    let list = "Report(DeadList { dead: PayloadId(0), count: 1, complete: false }) with \
+        [NodeId(1), NodeId(0)]";
     let report = format!("to g0: {list}; to c0: {list}; to n1: ActiveCoordinator({c1:?})");
     assert_eq!(second.timer(10_000, PERIODIC_TIMER).output(), report);
     let verdict = "Change(Vote { subject: NodeId(1), dead: false })";
