@@ -17,15 +17,19 @@ use crate::topologies::shared::monitors::{MonitorGroupState, MonitorMessage, Mon
 pub(crate) struct Monitor {
     /// What it knows about the other monitors.
     pub(super) group: MonitorGroupState,
-    /// The members that have sent no heartbeat since this monitor took over, or since it considered
-    /// them dead. They may be sending to another monitor, so it keeps announcing itself to them.
+    /// The members that have sent no heartbeat since this monitor took over. They may be sending to
+    /// another monitor, so it keeps announcing itself to them.
     silent_members: BTreeSet<NodeId>,
+    /// With standbys: the members that it considers dead. They get announcements even after a
+    /// heartbeat, because the detector reports no new silence until it has trusted them again.
+    dead_members: BTreeSet<NodeId>,
 }
 
 impl Monitor {
     pub(super) fn start(config: &Centralized, context: &mut impl Context<Centralized>) -> Monitor {
         let (group, action) = config.monitors.start(context);
-        let mut monitor = Monitor { group, silent_members: BTreeSet::new() };
+        let mut monitor =
+            Monitor { group, silent_members: BTreeSet::new(), dead_members: BTreeSet::new() };
         monitor.announce_takeover(config, context, action);
         if config.monitors.watch_monitors {
             config.heartbeat_schedule.start(context, heartbeat_timer);
@@ -87,7 +91,9 @@ impl Monitor {
         config.monitors.on_opinion(Some(&mut self.group), context, subject, opinion);
 
         if opinion == Opinion::Dead && config.monitors.have_standbys() {
-            self.silent_members.insert(subject);
+            self.dead_members.insert(subject);
+        } else {
+            self.dead_members.remove(&subject);
         }
     }
 
@@ -143,10 +149,13 @@ impl Monitor {
                 self.silent_members.extend(context.cluster().all_members())
             }
             FailoverAction::TakeOver | FailoverAction::AnnounceActive => (),
-            FailoverAction::StepDown => self.silent_members.clear(),
+            FailoverAction::StepDown => {
+                self.silent_members.clear();
+                self.dead_members.clear();
+            }
         }
 
-        for &member in &self.silent_members {
+        for &member in self.silent_members.union(&self.dead_members) {
             announce_active_monitor(context, member, context.me());
         }
     }
