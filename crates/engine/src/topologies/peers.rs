@@ -160,7 +160,11 @@ impl Topology for Peers {
                 }
             }
             Message::Vote(vote) => {
-                self.quorum.count_expiring_vote(&mut state.quorum_state, context, from, sent, vote);
+                let votes = &mut state.quorum_state;
+                let answer = self.quorum.count_expiring_vote(votes, context, from, sent, vote);
+                if let Some(answer) = answer {
+                    context.send(from, Message::Vote(answer));
+                }
                 self.quorum.schedule_refresh(&mut state.quorum_state, context, Timer::RefreshVotes);
             }
         }

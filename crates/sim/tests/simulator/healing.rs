@@ -32,3 +32,18 @@ fn a_node_that_restarts_in_its_probation_finds_the_active_monitor() {
         10.0..=20.0,
     )]);
 }
+
+/// m0 never hears from n0 again, and is cut off from m1 when that withdraws its vote.
+#[test]
+fn a_lost_withdrawal_of_a_vote_is_repeated() {
+    check_small_cluster(&[(
+        &[
+            "topology={kind='centralized',monitors=2,quorum=2,phase='aligned'}",
+            "faults=[{kind='partition',groups=['m0','m1'],at='19s',for='3s'},\
+                 {kind='degrade',links={from='n0',to='m0'},at='5s',loss=1},\
+                 {kind='pause',nodes='n0',at='10s',for='10s'}]",
+        ],
+        "false_downtime_s",
+        8.0..=13.0,
+    )]);
+}

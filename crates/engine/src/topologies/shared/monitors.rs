@@ -133,7 +133,11 @@ impl Monitors {
     ) -> Option<FailoverAction> {
         match message {
             MonitorMessage::Vote(vote) => {
-                self.quorum.count_expiring_vote(&mut group.quorum_state, context, from, sent, vote);
+                let votes = &mut group.quorum_state;
+                let answer = self.quorum.count_expiring_vote(votes, context, from, sent, vote);
+                if let Some(answer) = answer {
+                    context.send(from, T::monitor_message(MonitorMessage::Vote(answer)));
+                }
                 self.quorum.schedule_refresh(&mut group.quorum_state, context, T::MONITOR_TIMER);
                 None
             }

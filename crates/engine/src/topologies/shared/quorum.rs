@@ -58,6 +58,8 @@ pub(crate) struct QuorumState {
     declared_dead: BTreeSet<NodeId>,
     /// By `[voter, subject]`: when the last withdrawal of that vote was sent.
     withdrawn_at: BTreeMap<[NodeId; 2], Time>,
+    /// The nodes about which this observer has withdrawn its own vote, and not voted again.
+    own_withdrawals: BTreeSet<NodeId>,
     /// Whether a timer for [`Quorum::refresh_votes`] is set.
     refresh_scheduled: bool,
 }
@@ -97,11 +99,21 @@ impl Quorum {
         voter: NodeId,
         vote: Vote,
     ) {
+        if voter == context.me() {
+            if vote.dead {
+                state.own_withdrawals.remove(&vote.subject);
+            } else {
+                state.own_withdrawals.insert(vote.subject);
+            }
+        }
         self.record_vote(state, context, voter, vote, Time::NEVER);
     }
 
     /// Counts a vote that the voter will repeat. A late copy of a vote that was withdrawn does not
     /// count.
+    ///
+    /// Returns the answer for the voter, if one is needed. A voter that insists without a quorum
+    /// may have missed the withdrawal of this observer, and would then keep its verdict for ever.
     #[inline]
     pub(crate) fn count_expiring_vote<T: Topology>(
         self,
@@ -110,7 +122,7 @@ impl Quorum {
         voter: NodeId,
         sent: Time,
         vote: Vote,
-    ) {
+    ) -> Option<Vote> {
         let expires = context.now() + self.repeat_interval.times(VOTE_LIFETIME_INTERVALS);
 
         // A shortcut for the usual case: the voter repeats its vote, and the quorum is reached
@@ -121,7 +133,7 @@ impl Quorum {
             && let Ok(position) = position_of(votes, voter)
         {
             votes[position].expires = expires;
-            return;
+            return None;
         }
 
         let key = [voter, vote.subject];
@@ -129,9 +141,15 @@ impl Quorum {
             let newest = state.withdrawn_at.entry(key).or_insert(sent);
             *newest = sent.max(*newest);
         } else if state.withdrawn_at.get(&key).is_some_and(|newest| sent <= *newest) {
-            return; // The withdrawal has overtaken this vote.
+            return None; // The withdrawal has overtaken this vote.
         }
+
+        let subject = vote.subject;
+        let needs_answer = vote.dead
+            && state.own_withdrawals.contains(&subject)
+            && state.votes.get_mut(subject).is_some_and(|votes| position_of(votes, voter).is_ok());
         self.record_vote(state, context, voter, vote, expires);
+        needs_answer.then_some(Vote { subject, dead: false })
     }
 
     /// Removes expired votes. Returns the votes of this observer, which must be repeated.
