@@ -47,3 +47,19 @@ fn a_lost_withdrawal_of_a_vote_is_repeated() {
         8.0..=13.0,
     )]);
 }
+
+/// The last vote of m1 expires after 13 s, and m0 votes after 13.7 s.
+#[test]
+fn an_expired_vote_completes_no_quorum() {
+    check_small_cluster(&[(
+        &[
+            "topology={kind='centralized',monitors=2,quorum=2,phase='aligned'}",
+            "faults=[{kind='degrade',links={from='n0',to='m1'},at='1s',loss=1},\
+                 {kind='crash',nodes='m1',at='10.5s'},\
+                 {kind='pause',nodes='n0',at='10.5s',for='20s'},\
+                 {kind='degrade',links={from='n0',to='m0'},at='9.5s',added_latency='700ms'}]",
+        ],
+        "false_positives",
+        0.0..=0.0,
+    )]);
+}

@@ -208,6 +208,14 @@ impl Quorum {
         Vote { subject, dead }: Vote,
         expires: Time,
     ) {
+        // Expired votes stay until the next refresh, but must not complete a quorum.
+        if let Some(votes) = state.votes.get_mut(subject)
+            && votes.len() + 1 == self.size as usize
+            && !state.declared_dead.contains(&subject)
+        {
+            votes.retain(|vote| vote.expires >= context.now());
+        }
+
         let votes = if dead {
             state.votes.insert(subject, DeadVote { voter, expires })
         } else {
