@@ -63,3 +63,17 @@ fn an_expired_vote_completes_no_quorum() {
         0.0..=0.0,
     )]);
 }
+
+#[test]
+fn gossip_takes_back_a_node_whose_counter_was_ahead_when_it_left() {
+    check_small_cluster(&[(
+        &[
+            "cluster.nodes=4",
+            "topology={kind='gossip',schedule='fixed-delay',jitter=[-0.5,0]}",
+            "detector.timeout=10s",
+            "faults=[{kind='leave',nodes='n0',at='200s',for='10s'}]",
+        ],
+        "wrong_opinions",
+        0.0..=0.0,
+    )]);
+}
