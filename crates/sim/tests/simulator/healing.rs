@@ -77,3 +77,20 @@ fn gossip_takes_back_a_node_whose_counter_was_ahead_when_it_left() {
         0.0..=0.0,
     )]);
 }
+
+#[test]
+fn a_connection_check_notices_gaps_but_no_steady_latency() {
+    const CHECK: &str = "topology={kind='centralized',acknowledge=true,connection_check='1100ms'}";
+    check_small_cluster(&[
+        (&[CHECK, "network.latency=200ms"], "false_positives", 0.0..=0.0),
+        (
+            &[
+                CHECK,
+                "detector.timeout=1m",
+                "faults=[{kind='partition',isolate='n0',at='10s',for='30s'}]",
+            ],
+            "false_positives",
+            1.0..=1.0,
+        ),
+    ]);
+}

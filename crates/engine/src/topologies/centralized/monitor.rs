@@ -5,7 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use hbsim_base::units::Time;
+use hbsim_base::units::{Span, Time};
+use rustc_hash::FxHashMap;
 
 use super::packing::{PackedMessage, PackedTimer};
 use super::{Centralized, Message, Timer, heartbeat_timer, member, send};
@@ -13,7 +14,7 @@ use crate::protocol::{Context, NodeId, Opinion};
 use crate::topologies::shared::failover::FailoverAction;
 use crate::topologies::shared::monitors::{MonitorGroupState, MonitorMessage, MonitoredTopology};
 
-/// What a monitor remembers. The heartbeats are not here, because its detector keeps them.
+/// What a monitor remembers. Its detector keeps the heartbeats by which it judges.
 pub(crate) struct Monitor {
     /// What it knows about the other monitors.
     pub(super) group: MonitorGroupState,
@@ -23,13 +24,27 @@ pub(crate) struct Monitor {
     /// With standbys: the members that it considers dead. They get announcements even after a
     /// heartbeat, because the detector reports no new silence until it has trusted them again.
     dead_members: BTreeSet<NodeId>,
+    /// Only with `connection_check`.
+    newest_heartbeats: FxHashMap<NodeId, Heartbeat>,
+}
+
+/// A heartbeat that has arrived.
+#[derive(Clone, Copy)]
+struct Heartbeat {
+    number: u32,
+    sent: Time,
+    latency: Span,
 }
 
 impl Monitor {
     pub(super) fn start(config: &Centralized, context: &mut impl Context<Centralized>) -> Monitor {
         let (group, action) = config.monitors.start(context);
-        let mut monitor =
-            Monitor { group, silent_members: BTreeSet::new(), dead_members: BTreeSet::new() };
+        let mut monitor = Monitor {
+            group,
+            silent_members: BTreeSet::new(),
+            dead_members: BTreeSet::new(),
+            newest_heartbeats: FxHashMap::default(),
+        };
         monitor.announce_takeover(config, context, action);
         if config.monitors.watch_monitors {
             config.heartbeat_schedule.start(context, heartbeat_timer);
@@ -116,12 +131,13 @@ impl Monitor {
         self.silent_members.remove(&from);
 
         // With `connection_check`, the member may have given up while this heartbeat was on its
-        // way. The monitor works that out, so that members need no timers for their checks. It
-        // assumes that the member read its last reply one interval before it sent this heartbeat.
-        let interval = config.heartbeat_schedule.interval;
-        let last_read = Time::from_nanos(sent.nanos().saturating_sub(interval.nanos()));
-        if member::has_closed_connection(config, context, from, last_read) {
-            return context.subject_left(from, context.now());
+        // way. The monitor works that out, so that members need no timers for their checks.
+        if config.connection_check.is_some() {
+            let heartbeat = Heartbeat { number, sent, latency: context.now() - sent };
+            let last_read = self.start_of_wait(config, from, heartbeat);
+            if member::has_closed_connection(config, context, from, last_read) {
+                return context.subject_left(from, context.now());
+            }
         }
 
         context.heartbeat_received(from, sent);
@@ -132,6 +148,24 @@ impl Monitor {
             }
             send(context, from, Message::Reply(number));
         }
+    }
+
+    /// Records a heartbeat, and returns since when its sender has waited for a reply. That is when
+    /// the previous heartbeat arrived, but a pause of the sender does not count: the sender judges
+    /// its pauses itself.
+    fn start_of_wait(&mut self, config: &Centralized, from: NodeId, heartbeat: Heartbeat) -> Time {
+        let first = Heartbeat { sent: Time::ZERO, ..heartbeat };
+        let newest = self.newest_heartbeats.entry(from).or_insert(first);
+        let previous = *newest;
+        if heartbeat.sent >= previous.sent {
+            *newest = heartbeat;
+        }
+
+        // The numbers show lost heartbeats. They begin again after a restart.
+        let intervals = heartbeat.number.saturating_sub(previous.number).max(1);
+        let gap = config.heartbeat_schedule.interval.times(intervals.into());
+        let sent_before = Time::from_nanos(heartbeat.sent.nanos().saturating_sub(gap.nanos()));
+        sent_before.max(previous.sent) + previous.latency
     }
 
     /// Announces a takeover to all members, and later repeats that to the silent ones.
@@ -152,6 +186,7 @@ impl Monitor {
             FailoverAction::StepDown => {
                 self.silent_members.clear();
                 self.dead_members.clear();
+                self.newest_heartbeats.clear();
             }
         }
 
