@@ -158,11 +158,15 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     fn wake_at(&mut self, at: Time, timer: T::Timer) -> Time {
-        let node_index = self.node_index;
-        let node_state = &self.state.node_states[node_index];
-        let generation = node_state.generation();
+        let drifts = self.state.node_states[self.node_index].has(NodeFlag::ClockDrifts);
+        let at = if drifts { self.real_time_at(at) } else { at };
+        self.wake_at_true_time(at, timer)
+    }
 
-        let at = if node_state.has(NodeFlag::ClockDrifts) { self.real_time_at(at) } else { at };
+    #[inline]
+    fn wake_at_true_time(&mut self, at: Time, timer: T::Timer) -> Time {
+        let node_index = self.node_index;
+        let generation = self.state.node_states[node_index].generation();
         // A node that was paused may ask for a time in the past.
         let at = at.max(self.state.now);
         self.state.schedule(at, ScheduledEvent::Timer { node_index, generation, timer });

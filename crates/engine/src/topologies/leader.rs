@@ -251,7 +251,8 @@ impl Topology for Leader {
         }
         state.postpone_timeouts(pause - tick);
         if self.check_quorum && state.is_leader() {
-            state.next_quorum_check = context.wake_at(state.next_quorum_check, Timer::CheckQuorum);
+            state.next_quorum_check =
+                context.wake_at_true_time(state.next_quorum_check, Timer::CheckQuorum);
         }
     }
 
@@ -308,7 +309,7 @@ impl Leader {
         let MinMax { min, max } = self.election_timeout;
         let random =
             context.random_at(RandomPurpose::ElectionDelay, context.me(), start).fraction();
-        start + min + (max - min).fraction(random)
+        start + context.true_duration(min + (max - min).fraction(random))
     }
 
     /// Sets a timer for the election timeout, unless one expires sooner. A heartbeat exactly at the
@@ -316,7 +317,7 @@ impl Leader {
     fn schedule_election_check(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         let check_at = state.election_deadline.just_after();
         if check_at < state.next_election_check {
-            state.next_election_check = context.wake_at(check_at, Timer::ElectionTimeout);
+            state.next_election_check = context.wake_at_true_time(check_at, Timer::ElectionTimeout);
         }
     }
 
@@ -475,27 +476,27 @@ impl Leader {
     /// Whether this member is the leader, or has recently received a message of its leader.
     fn has_live_leader(&self, state: &MemberState, context: &impl Context<Self>) -> bool {
         state.is_leader()
-            || (state.leader.is_some() && context.now() <= self.leader_lease_end(state))
+            || (state.leader.is_some() && context.now() <= self.leader_lease_end(state, context))
     }
 
     /// Until when a follower refuses to vote against its leader. That is about the minimum election
     /// timeout.
-    fn leader_lease_end(&self, state: &MemberState) -> Time {
+    fn leader_lease_end(&self, state: &MemberState, context: &impl Context<Self>) -> Time {
         let received = state.leader_received_at;
         let min = self.election_timeout.min;
         if self.all_send() {
             // A candidate may have had its last reply an interval earlier, without having missed
             // anything.
-            return received + (min - self.heartbeat_schedule.interval);
+            return received + context.true_duration(min - self.heartbeat_schedule.interval);
         }
 
-        let end = received + min;
+        let end = received + context.true_duration(min);
         let Some(tick) = self.tick else { return end };
         // The follower waits for its next tick. Its election timeout also ends with a tick, so that
         // deadline gives the phase of the ticks. With ticks of 100 ms, `end` at 1030 ms and the
         // deadline at 1400 ms, the next tick is at 1100 ms.
         let until_deadline = state.election_deadline.nanos().saturating_sub(end.nanos());
-        end + Span::from_nanos(until_deadline % tick.nanos())
+        end + Span::from_nanos(until_deadline % context.true_duration(tick).nanos())
     }
 
     fn become_follower(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
@@ -654,21 +655,21 @@ impl Leader {
         context: &mut impl Context<Self>,
         replied_at: Time,
     ) {
-        state.next_quorum_check =
-            context.wake_at(self.quorum_check_time(replied_at, context.now()), Timer::CheckQuorum);
+        let check_at = self.quorum_check_time(context, replied_at, context.now());
+        state.next_quorum_check = context.wake_at_true_time(check_at, Timer::CheckQuorum);
     }
 
     /// When the quorum check after `now` is due. A leader that counts ticks checks once in each
     /// period. Others check as soon as the replies of the majority, at `replied_at`, are too old.
-    fn quorum_check_time(&self, replied_at: Time, now: Time) -> Time {
+    fn quorum_check_time(&self, context: &impl Context<Self>, replied_at: Time, now: Time) -> Time {
         let start = if self.tick.is_some() { now } else { replied_at };
-        (start + self.quorum_period()).just_after()
+        (start + self.quorum_period(context)).just_after()
     }
 
     /// How long a leader waits for a majority. That is a tick more than the minimum election
     /// timeout of a follower, which begins between two ticks.
-    fn quorum_period(&self) -> Span {
-        self.election_timeout.min + self.tick.unwrap_or_default()
+    fn quorum_period(&self, context: &impl Context<Self>) -> Span {
+        context.true_duration(self.election_timeout.min + self.tick.unwrap_or_default())
     }
 
     /// Steps down if no majority has replied within the last `quorum_period`. For checks that the
@@ -682,7 +683,7 @@ impl Leader {
         if replied_at == ALWAYS_RECENT {
             return; // The leader is the only member.
         }
-        if context.now() > replied_at + self.quorum_period() {
+        if context.now() > replied_at + self.quorum_period(context) {
             self.become_follower(state, context);
         } else {
             self.schedule_quorum_check(state, context, replied_at);

@@ -294,8 +294,8 @@ impl Lease {
         // Usually the detector decides. But a node does not watch itself, so if the lease is in its
         // own name, it waits for the duration of the lease.
         let duration = self.duration.unwrap_or(self.time_to_stop());
-        let is_own_expired =
-            record.holder == Some(context.me()) && context.now() - member.seen_at > duration;
+        let is_own_expired = record.holder == Some(context.me())
+            && context.now() - member.seen_at > context.true_duration(duration);
         if member.is_lease_expired || is_own_expired {
             self.acquire(member, context, record);
         } else {

@@ -70,6 +70,10 @@ impl<T: Traffic> Context<T> for Recorder<T::PayloadItem> {
         at
     }
 
+    fn wake_at_true_time(&mut self, at: Time, timer: T::Timer) -> Time {
+        Context::<T>::wake_at(self, at, timer)
+    }
+
     fn wake_every(&mut self, first: Time, interval: Span, _: MissedTimers, timer: T::Timer) {
         self.record(format!("wake at {first} and every {interval} for {timer:?}"));
     }

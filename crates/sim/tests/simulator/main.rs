@@ -2,6 +2,7 @@
 
 mod causes;
 mod clients;
+mod clocks;
 mod deployments;
 mod entrance;
 mod fast_path;

@@ -70,12 +70,12 @@ impl Global {
         let now = context.now();
         let cluster = context.cluster();
         // A report exactly at the timeout is still in time.
-        let deadline = now + config.uplink.report_timeout();
+        let deadline = now + context.true_duration(config.uplink.report_timeout());
         let mut regions = Vec::with_capacity(config.members_by_region.len());
         for (region_index, members) in (0..).zip(&config.members_by_region) {
             let first_coordinator =
                 NodeId(config.coordinators_of(cluster, NodeId(members.start)).start);
-            context.wake_at(deadline.just_after(), Timer::ReportTimeout(region_index));
+            context.wake_at_true_time(deadline.just_after(), Timer::ReportTimeout(region_index));
             context.expect_report(region_index as usize, now + config.uplink.interval);
             regions.push(Region {
                 last_coordinator: first_coordinator,
@@ -115,8 +115,11 @@ impl Global {
         // A region has one timer. If that is set, it finds the new deadline when it expires.
         if !region.expects_report {
             region.expects_report = true;
-            let deadline = now + config.uplink.report_timeout();
-            context.wake_at(deadline.just_after(), Timer::ReportTimeout(region_index as u32));
+            let deadline = now + context.true_duration(config.uplink.report_timeout());
+            context.wake_at_true_time(
+                deadline.just_after(),
+                Timer::ReportTimeout(region_index as u32),
+            );
         }
 
         let is_dead = &mut self.dead_coordinators[cluster.number(coordinator) as usize];
@@ -139,10 +142,11 @@ impl Global {
         region_index: u32,
     ) {
         let region = &mut self.regions[region_index as usize];
-        let deadline = region.last_report_at + config.uplink.report_timeout();
+        let deadline =
+            region.last_report_at + context.true_duration(config.uplink.report_timeout());
         if context.now() <= deadline {
             // The deadline has not passed, usually because a report has moved it.
-            context.wake_at(deadline.just_after(), Timer::ReportTimeout(region_index));
+            context.wake_at_true_time(deadline.just_after(), Timer::ReportTimeout(region_index));
             return;
         }
 

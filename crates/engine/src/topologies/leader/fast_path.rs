@@ -128,7 +128,7 @@ fn replay_at_follower(
     }
 
     if next_check != state.next_election_check {
-        state.next_election_check = context.wake_at(next_check, Timer::ElectionTimeout);
+        state.next_election_check = context.wake_at_true_time(next_check, Timer::ElectionTimeout);
     }
 }
 
@@ -160,10 +160,10 @@ fn replay_at_leader(
             break;
         }
         let replied_at = state.majority_replied_since(majority(context.cluster()));
-        next_check = config.quorum_check_time(replied_at, next_check);
+        next_check = config.quorum_check_time(context, replied_at, next_check);
     }
 
     if next_check != state.next_quorum_check {
-        state.next_quorum_check = context.wake_at(next_check, Timer::CheckQuorum);
+        state.next_quorum_check = context.wake_at_true_time(next_check, Timer::CheckQuorum);
     }
 }

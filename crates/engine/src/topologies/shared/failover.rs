@@ -16,7 +16,7 @@ use std::ops::Range;
 use hbsim_base::config::{TableReader, default, optional};
 use hbsim_base::units::{Span, Time};
 
-use crate::protocol::{Context, NodeId, Topology};
+use crate::protocol::{Context, NodeId, NodeInfo, Topology};
 use crate::topologies::TopologyReadContext;
 
 hbsim_base::table! {
@@ -120,8 +120,8 @@ impl Failover {
             let action = self.take_over(&mut state, context, timer);
             return (state, Some(action));
         }
-        let deadline = self.takeover_deadline(&state, context.me());
-        state.next_wake = context.wake_at(deadline.just_after(), timer);
+        let deadline = self.takeover_deadline(&state, context);
+        state.next_wake = context.wake_at_true_time(deadline.just_after(), timer);
         (state, None)
     }
 
@@ -147,12 +147,12 @@ impl Failover {
         state.role = FailoverRole::Standby;
         state.active_node = Some(active_node);
         state.last_announcement = context.now();
-        let takeover_at = self.takeover_deadline(state, context.me()).just_after();
+        let takeover_at = self.takeover_deadline(state, context).just_after();
         // A standby keeps the timer that it has, and sets a new one when that expires. So there is
         // no timer for each announcement. But a node that was no standby has a timer for something
         // else, and another active node can move the deadline before the present timer.
         if previous_role != FailoverRole::Standby || takeover_at < state.next_wake {
-            state.next_wake = context.wake_at(takeover_at, timer);
+            state.next_wake = context.wake_at_true_time(takeover_at, timer);
         }
         (previous_role == FailoverRole::Active).then_some(FailoverAction::StepDown)
     }
@@ -169,14 +169,14 @@ impl Failover {
             return None; // This timer is outdated.
         }
 
-        let deadline = self.takeover_deadline(state, context.me());
+        let deadline = self.takeover_deadline(state, context);
         match state.role {
             FailoverRole::Active => {
                 state.next_wake = context.wake_at(now + self.interval, timer);
                 Some(FailoverAction::AnnounceActive)
             }
             FailoverRole::Standby if now <= deadline => {
-                state.next_wake = context.wake_at(deadline.just_after(), timer);
+                state.next_wake = context.wake_at_true_time(deadline.just_after(), timer);
                 None
             }
             FailoverRole::Standby if self.election_delay > Span::ZERO => {
@@ -204,11 +204,14 @@ impl Failover {
 
     /// Until when a standby waits. Each node before it in the order gets one more interval to take
     /// over first, except for the active node that has fallen silent.
-    fn takeover_deadline(&self, state: &FailoverState, me: NodeId) -> Time {
-        let earlier_standbys = (state.takeover_order.start..me.0)
+    fn takeover_deadline(&self, state: &FailoverState, node: &impl NodeInfo) -> Time {
+        let earlier_standbys = (state.takeover_order.start..node.me().0)
             .filter(|other| state.active_node != Some(NodeId(*other)));
         let head_start = self.interval.times(earlier_standbys.count() as u64);
-        state.last_announcement.saturating_add(self.takeover_timeout).saturating_add(head_start)
+        state
+            .last_announcement
+            .saturating_add(node.true_duration(self.takeover_timeout))
+            .saturating_add(node.true_duration(head_start))
     }
 }
 

@@ -176,11 +176,12 @@ impl HeartbeatSchedule {
         DueTime(due): DueTime,
         timer: impl FnOnce(DueTime) -> T::Timer,
     ) -> DueTime {
+        let drifted = HeartbeatSchedule { interval: context.true_duration(self.interval), ..*self };
         let next = match self.schedule {
-            IntervalMode::FixedRate => self.jittered_interval().next_due(due, context.now()),
-            IntervalMode::FixedDelay => context.now() + self.interval,
+            IntervalMode::FixedRate => drifted.jittered_interval().next_due(due, context.now()),
+            IntervalMode::FixedDelay => context.now() + drifted.interval,
         };
-        context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
+        context.wake_at_true_time(drifted.with_jitter(context, member, next), timer(DueTime(next)));
         DueTime(next)
     }
 

@@ -179,6 +179,10 @@ impl Context<Leader> for TestContext<'_> {
         at
     }
 
+    fn wake_at_true_time(&mut self, at: Time, timer: Timer) -> Time {
+        self.wake_at(at, timer)
+    }
+
     fn wake_every(&mut self, first: Time, interval: Span, _: MissedTimers, timer: Timer) {
         // No test is longer than that.
         const END: Time = Time::from_nanos(30_000_000_000);

@@ -1,0 +1,45 @@
+//! The timeouts and heartbeats of a node follow its own clock.
+
+use hbsim_test_support::project;
+use hbsim_test_support::runs::{SMALL_CLUSTER, check_small_cluster, read_with};
+
+use crate::fast_path::compare_both_ways;
+
+const THREE: &str = "cluster.nodes=3";
+const LEADER: &str =
+    "topology={kind='leader',interval='1s',election_timeout=['10s','11s'],check_quorum=true}";
+
+#[test]
+fn clocks_that_run_five_times_as_fast_shorten_all_waits() {
+    const FAST: &str = "faults=[{kind='clock',nodes='everybody',at='0s',drift=4000000}]";
+    check_small_cluster(&[
+        (&[FAST, THREE, LEADER], "false_positives", 0.0..=0.0),
+        (&[FAST, "topology.jitter=[-0.1,0.1]"], "false_positives", 0.0..=0.0),
+        (
+            &[FAST, THREE, LEADER, "faults.1={kind='crash',nodes='leader',at='1m'}"],
+            "detection_s_mean",
+            1.8..=2.3,
+        ),
+        (
+            &[
+                FAST,
+                "topology={kind='centralized',monitors=2,redundancy='standby'}",
+                "faults.1={kind='crash',nodes='m0',at='1m'}",
+                "faults.2={kind='crash',nodes='n0',at='1m'}",
+            ],
+            "detection_s_mean",
+            1.0..=1.3,
+        ),
+    ]);
+}
+
+#[test]
+fn the_fast_path_knows_the_clock_of_a_follower() {
+    for node in ["n0", "n1"] {
+        for drift in [-500_000, 9_000_000] {
+            let fault = format!("faults=[{{kind='clock',nodes='{node}',at='1m',drift={drift}}}]");
+            let scenario = read_with(SMALL_CLUSTER, project().into(), &[THREE, LEADER, &fault]);
+            compare_both_ways(&scenario, &fault);
+        }
+    }
+}
