@@ -297,7 +297,8 @@ hbsim_base::table! {
         /// Whether monitors acknowledge each heartbeat, as when a lease is renewed. Doubles the
         /// messages.
         acknowledge: bool = default(false),
-        /// How long a node waits for the acknowledgement. Only with `schedule = "fixed-delay"`.
+        /// How long a node waits for the acknowledgement. Then it sends the next heartbeat at once.
+        /// Only with `schedule = "fixed-delay"`.
         ack_timeout: Option<Span> = optional::<Span>().above(0).or("`interval`")
             => (acknowledge && heartbeat_schedule.schedule == IntervalMode::FixedDelay)
                 .then_some(ack_timeout.unwrap_or(heartbeat_schedule.interval)),
