@@ -213,6 +213,7 @@ impl<'a> Backend<'a> {
     /// trial through in each `trial_gap`, and the first trial after the episode closes it.
     fn open_while_failing(&self, breaker: Breaker, changes: &mut Changes) -> Periods<FailureCause> {
         let mut open_periods = Periods::default();
+        let disrupted = self.disruptions.with_value(());
         for Episode { period, first, .. } in episodes(&self.failing) {
             let request_gap_s = self.request_gap_s(period.start);
             let until_enough_sent = Span::from_seconds(f64::from(breaker.failures) * request_gap_s);
@@ -222,10 +223,23 @@ impl<'a> Backend<'a> {
             let opens = match open_periods.at(period.start) {
                 // The breaker is still open from the last episode. The trial that would have closed
                 // it fails, so the new open period follows without a break.
-                Some((earlier_open_period, _)) => earlier_open_period.end,
-                None => period.start + until_enough_sent + time_to_fail,
+                Some((earlier, _)) if earlier.end < period.end => earlier.end,
+                Some(_) => continue,
+                None => {
+                    // Only a node in service gets requests that can fail.
+                    let enough_sent = self
+                        .removed
+                        .gaps(period.clone())
+                        .find(|in_service| in_service.start + until_enough_sent < in_service.end);
+                    let Some(in_service) = enough_sent else { continue };
+                    in_service.start + until_enough_sent + time_to_fail
+                }
             };
-            if opens >= period.end || self.removed.contains(opens) {
+            if opens >= period.end {
+                // Later requests succeed, but the breaker opens unless their replies come first.
+                if opens < disrupted.wait_out(period.start) {
+                    open_periods.push(opens..opens + breaker.open_for, first.cause);
+                }
                 continue;
             }
 

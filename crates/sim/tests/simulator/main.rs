@@ -15,6 +15,7 @@ mod laws;
 mod leases;
 mod observers;
 mod papers;
+mod requests;
 mod scoring;
 mod selectors;
 mod shared_traffic;

@@ -1,0 +1,31 @@
+//! Which requests fail when several things happen at once. Unless a row says otherwise, two nodes
+//! get 50 requests per second each, and clients wait for 1 s.
+
+use hbsim_test_support::runs::check_small_cluster;
+
+const CLIENTS: &str = "clients.rate=100/s";
+/// No node is ever marked down.
+const BLIND: &str = "detector.timeout=1h";
+const BREAKER: &str = "clients.breaker={open_for='30s'}";
+
+/// In the first row, n0 is out of service when it begins to hang.
+#[test]
+fn a_breaker_opens_whenever_enough_requests_fail_in_a_row() {
+    check_small_cluster(&[
+        (
+            &[
+                CLIENTS,
+                BREAKER,
+                "faults=[{kind='hang',nodes='n0',at='60s'},\
+                 {kind='degrade',links={from='n0',to='m0'},at='50s',for='15s',loss=1}]",
+            ],
+            "failed_requests",
+            55.0..=65.0,
+        ),
+        (
+            &[CLIENTS, BLIND, BREAKER, "faults=[{kind='pause',nodes='all',at='60s',for='2s'}]"],
+            "failed_requests",
+            3090.0..=3110.0,
+        ),
+    ]);
+}
