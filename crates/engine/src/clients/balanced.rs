@@ -280,10 +280,13 @@ impl<'a> Backend<'a> {
             let closed_for = Span::from_seconds(requests_until_open * request_gap_s);
             let open_for = Span::from_seconds(trial_gap_s / success_share);
 
-            let mut opens = period.start + closed_for;
+            let mut opens = open_periods.wait_out(period.start) + closed_for;
             while opens < period.end {
-                let closes = period.end.min(opens + open_for);
-                changes.add(self.removed.gaps(opens..closes), half_open, FailureCause::NETWORK);
+                // At the latest, the first trial after the degradation succeeds.
+                let trials = ((period.end - opens).seconds() / trial_gap_s).ceil();
+                let closes = opens + open_for.min(Span::from_seconds(trials * trial_gap_s));
+                let in_vain = opens..closes.min(period.end);
+                changes.add(self.removed.gaps(in_vain), half_open, FailureCause::NETWORK);
                 open_periods.push(opens..closes, FailureCause::NETWORK);
                 opens = closes + closed_for;
             }

@@ -29,3 +29,29 @@ fn a_breaker_opens_whenever_enough_requests_fail_in_a_row() {
         ),
     ]);
 }
+
+#[test]
+fn a_breaker_stays_open_after_a_degradation_until_its_next_trial() {
+    check_small_cluster(&[
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                BREAKER,
+                "faults=[{kind='degrade',nodes='all',at='60s',for='5s',loss=1}]",
+            ],
+            "failed_requests",
+            3100.0..=3220.0,
+        ),
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                BREAKER,
+                "faults=[{kind='degrade',nodes='all',at='60s',for='5s',loss=0.999}]",
+            ],
+            "failed_requests",
+            3100.0..=3220.0,
+        ),
+    ]);
+}
