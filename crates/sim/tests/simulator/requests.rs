@@ -55,3 +55,30 @@ fn a_breaker_stays_open_after_a_degradation_until_its_next_trial() {
         ),
     ]);
 }
+
+#[test]
+fn a_standby_hands_back_as_soon_as_its_node_is_fit() {
+    check_small_cluster(&[
+        (
+            &[
+                CLIENTS,
+                "actions.fail_over={}",
+                "faults=[{kind='pause',nodes='n0',at='20s',for='10s'},\
+                 {kind='crash',nodes='n0',at='60s'},\
+                 {kind='degrade',nodes='n0',at='25s',for='75s',loss=0.5}]",
+            ],
+            "failed_requests",
+            100.0..=150.0,
+        ),
+        (
+            &[
+                CLIENTS,
+                "actions.fail_over={}",
+                "faults=[{kind='crash',nodes='n0',at='20s',for='10s',every='30s'},\
+                 {kind='degrade',nodes='all',at='0s',loss=0.01}]",
+            ],
+            "failovers",
+            10.0..=10.0,
+        ),
+    ]);
+}

@@ -32,6 +32,9 @@ use crate::clients::timeline::{ALWAYS, FOREVER, NodeTimeline};
 use crate::history::History;
 use crate::protocol::NodeRole;
 
+/// Links on which no more than this share of the attempts fails count as healed.
+const HARMLESS_FAILING_SHARE: f64 = 0.01;
+
 /// Adds the results for nodes that each have a standby, and an equal share of the requests.
 pub(in crate::clients) fn add_standbys(
     clients: &Clients,
@@ -52,6 +55,9 @@ pub(in crate::clients) fn add_standbys(
         // Without their causes, periods that touch become one, so `wait_out` skips all of them.
         let marked_down = node.marked_down.iter().map(|verdict| (verdict.clone(), ())).collect();
         let disrupted_or_marked_down = disruptions.with_value(()).overlaid_with(marked_down);
+        let bad_links = node.degraded.iter().filter(|(_, share)| *share > HARMLESS_FAILING_SHARE);
+        let bad_links = bad_links.map(|(period, _)| (period, ())).collect();
+        let unfit = disrupted_or_marked_down.clone().overlaid_with(bad_links);
 
         // Each failover ends a term of the node, and adds a term of its standby.
         let mut terms = Vec::new();
@@ -76,7 +82,7 @@ pub(in crate::clients) fn add_standbys(
             let demotion = verdict.end.max(promotion) + fail_over.demote_after;
             let back = disrupted_or_marked_down.wait_out(demotion);
             // Bad links stay with the old machine, so the names are only swapped after they heal.
-            let swap = node.degraded.wait_out(back);
+            let swap = unfit.wait_out(back);
 
             // A node that was fenced does not lead again, even if it is back before the promotion.
             let replaced_at =
