@@ -82,3 +82,12 @@ fn a_standby_hands_back_as_soon_as_its_node_is_fit() {
         ),
     ]);
 }
+
+#[test]
+fn a_node_that_has_not_joined_needs_no_failover() {
+    check_small_cluster(&[(
+        &[CLIENTS, "actions.fail_over.after=30s", "faults=[{kind='join',nodes='n1',at='100s'}]"],
+        "failed_requests",
+        0.0..=0.0,
+    )]);
+}

@@ -62,6 +62,11 @@ pub(in crate::clients) fn add_standbys(
         // Each failover ends a term of the node, and adds a term of its standby.
         let mut terms = Vec::new();
         let mut leads_since = Time::ZERO;
+        if node.not_joined.contains(Time::ZERO) {
+            // Other machines serve the clients of a node until it has joined.
+            leads_since = disrupted_or_marked_down.wait_out(Time::ZERO);
+            terms.push(Term { node: faultless, leads: Time::ZERO..leads_since });
+        }
         for verdict in &node.marked_down {
             if verdict.start < leads_since {
                 continue; // The standby still leads.
