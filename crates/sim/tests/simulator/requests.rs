@@ -91,3 +91,31 @@ fn a_node_that_has_not_joined_needs_no_failover() {
         0.0..=0.0,
     )]);
 }
+
+#[test]
+fn a_node_that_few_requests_reach_lends_no_capacity() {
+    check_small_cluster(&[
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                "clients.capacity=60/s",
+                "clients.retries=1",
+                "faults=[{kind='degrade',nodes='n0',at='60s',for='100s',loss=1}]",
+            ],
+            "failed_requests",
+            3950.0..=4000.0,
+        ),
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                "clients.capacity=60/s",
+                "clients.retries=1",
+                "faults=[{kind='degrade',nodes='n0',at='60s',for='100s',loss=0.999}]",
+            ],
+            "failed_requests",
+            3950.0..=4000.0,
+        ),
+    ]);
+}

@@ -98,8 +98,8 @@ impl Pool {
 
         // The others are served as far as the capacity allows.
         let arriving_share = 1.0 - failed_share;
-        let share_within_capacity = (working_nodes * clients.capacity_per_s() / rate).min(1.0);
-        let served_share = arriving_share.min(share_within_capacity);
+        let excess_share = self.excess_per_s(clients, arriving_share * rate, working_nodes) / rate;
+        let served_share = (arriving_share - excess_share).max(0.0);
         tally.add_failed(FailureCause::Overload, requests * (arriving_share - served_share));
 
         if served_share > 0.0 {
@@ -108,6 +108,21 @@ impl Pool {
             let saved_by_retry = (first_attempt_fails - failed_share).max(0.0);
             tally.outcome.retried += requests * saved_by_retry * served_share / arriving_share;
         }
+    }
+
+    /// How many of the requests that arrive per second exceed the capacity of their node. A
+    /// degraded node gets fewer than the others, but cannot lend them its spare capacity.
+    fn excess_per_s(&self, clients: &Clients, arriving_per_s: f64, working_nodes: f64) -> f64 {
+        let reachable_nodes = working_nodes - self.degraded.iter().sum::<f64>();
+        if reachable_nodes <= 0.0 {
+            return 0.0;
+        }
+        let per_intact_node = arriving_per_s / reachable_nodes;
+        let excess = |failing_share: f64| {
+            (per_intact_node * (1.0 - failing_share) - clients.capacity_per_s()).max(0.0)
+        };
+        let intact_nodes = working_nodes - self.degraded.len() as f64;
+        intact_nodes * excess(0.0) + self.degraded.iter().copied().map(excess).sum::<f64>()
     }
 
     /// Adds what becomes of the requests that open breakers let through. Returns how many of them
