@@ -121,7 +121,7 @@ impl Servers {
 
         let mut servers = Servers {
             capacity: clients.capacity_per_s(),
-            steps: Steps::new(clients.timeout),
+            steps: Steps::new(clients.timeout, links.usual.longest_wait),
             usual_network: UsualNetwork::new(links.usual.failing, attempts),
             links,
             usual_rate: clients.rate.per_second(),

@@ -37,7 +37,7 @@ pub(super) fn add(
     let mut changes = Changes::default();
     let mut failovers = Vec::new();
     for timeline in timelines {
-        let backend = Backend::new(clients, timeline, tally, &mut changes);
+        let backend = Backend::new(clients, timeline, usual, tally, &mut changes);
         backend.add_changes(&mut changes);
         backend.add_failovers(&mut failovers);
     }
@@ -125,11 +125,12 @@ impl<'a> Backend<'a> {
     fn new(
         clients: &'a Clients,
         timeline: &'a NodeTimeline,
+        usual: FailureShares,
         tally: &'a Tally,
         changes: &mut Changes,
     ) -> Self {
         let disruptions = timeline.seen_from_outside();
-        let failing = failing_attempts(&disruptions, clients.timeout, FOREVER);
+        let failing = failing_attempts(&disruptions, usual.longest_wait, FOREVER);
 
         let mut removed = Periods::default();
         if let Some(delay) = clients.removal_delay() {

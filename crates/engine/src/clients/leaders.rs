@@ -110,17 +110,14 @@ fn add_terms(
     usual: FailureShares,
     tally: &mut Tally,
 ) {
-    let outside = ClientGroup::new(clients, Side::Outside, terms);
-    outside.add_requests(share * (1.0 - clients.local_share), usual, tally);
+    let outside = ClientGroup::new(clients, Side::Outside, terms, usual);
+    outside.add_requests(share * (1.0 - clients.local_share), tally);
     // Each failover counts once, as the clients outside a partition experience it.
     outside.add_failovers(tally);
 
     let share_of_local_clients = share * clients.local_share;
     if share_of_local_clients > 0.0 {
-        ClientGroup::new(clients, Side::Local, terms).add_requests(
-            share_of_local_clients,
-            usual,
-            tally,
-        );
+        ClientGroup::new(clients, Side::Local, terms, usual)
+            .add_requests(share_of_local_clients, tally);
     }
 }

@@ -34,6 +34,10 @@ pub(super) struct FailureShares {
     pub failing: f64,
     /// Not even the request arrives. The node executes the others, even if they fail.
     pub lost: f64,
+    /// The median latency of a request. In the shares that a fault adds, it is the added latency.
+    pub latency: Span,
+    /// How long a request can wait at its node: the timeout without the median round trip.
+    pub longest_wait: Span,
 }
 
 /// The share of attempts that meet at least one of two independent obstacles.
@@ -118,6 +122,8 @@ impl Links {
         let shares = FailureShares {
             failing: beyond(self.usual.failing, all.failing),
             lost: beyond(self.usual.lost, all.lost),
+            latency: all.latency - self.usual.latency.min(all.latency),
+            ..all
         };
         self.cached_shares = Some((quality, shares));
         shares
@@ -141,14 +147,24 @@ impl Links {
 
         let arriving = transmissions.iter().map(|(_, chance)| chance).sum();
         let complement = |share: f64| if share < 1.0 - ROUNDING_ERROR { 1.0 - share } else { 0.0 };
-        FailureShares { failing: complement(succeeding), lost: complement(arriving) }
+        let latency = self.median_latency(quality);
+        let longest_wait = self.timeout - latency.times(2).min(self.timeout);
+        FailureShares {
+            failing: complement(succeeding),
+            lost: complement(arriving),
+            latency,
+            longest_wait,
+        }
+    }
+
+    fn median_latency(&self, quality: LinkQuality) -> Span {
+        quality.latency(Span::from_seconds(self.latency.quantile(0.5)))
     }
 
     /// How late each transmission of a packet is, and the chance that it is the first to arrive.
     fn transmissions(&self, quality: LinkQuality) -> Vec<(Span, f64)> {
         let loss = quality.loss(self.loss);
-        let usual_latency = quality.latency(Span::from_seconds(self.latency.quantile(0.5)));
-        let rto = default_rto(usual_latency.times(2));
+        let rto = default_rto(self.median_latency(quality).times(2));
 
         let mut transmissions = Vec::new();
         let mut delay = Span::ZERO;

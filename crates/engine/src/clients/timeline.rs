@@ -101,7 +101,7 @@ impl NodeTimeline {
             }
         }
 
-        for (period, FailureShares { failing, lost }) in link_failures.iter() {
+        for (period, FailureShares { failing, lost, .. }) in link_failures.iter() {
             timeline.lost_requests.push(period.clone(), lost);
             if failing == 1.0 {
                 timeline.unreachable.push(period, Disruption::OUTAGE);
@@ -150,11 +150,11 @@ impl Disruption {
     }
 }
 
-/// The periods in which attempts fail. An attempt succeeds if the node continues within the
-/// timeout, and before `deadline`.
+/// The periods in which attempts fail. An attempt succeeds if the node continues within
+/// `longest_wait`, and before `deadline`.
 pub(super) fn failing_attempts(
     disruptions: &Disruptions,
-    timeout: Span,
+    longest_wait: Span,
     deadline: Time,
 ) -> Disruptions {
     let mut failing: Vec<(Range<Time>, Disruption)> = disruptions.iter().collect();
@@ -171,9 +171,9 @@ pub(super) fn failing_attempts(
         };
         next_start = period.start;
 
-        // Attempts in the last `timeout` before the node continues still get their reply.
+        // Attempts in the last `longest_wait` before the node continues still get their reply.
         if served_at < deadline {
-            let too_early = without_last(&(period.start..served_at), timeout);
+            let too_early = without_last(&(period.start..served_at), longest_wait);
             period.end = period.end.min(too_early.end);
         }
     }

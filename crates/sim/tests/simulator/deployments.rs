@@ -103,13 +103,14 @@ fn a_node_that_joins_before_any_message_arrives_is_no_false_positive() {
 }
 
 /// Each node gets 10 requests/s, and clients wait for 1 s. The node n0 pauses for 4 s.
+/// The round trip takes 2 ms.
 #[test]
 fn a_request_that_waits_fails_if_its_time_runs_out_or_the_process_ends() {
     const PAUSE: &str = "{ kind = 'pause', nodes = 'n0', at = '60s', for = '4s' }";
     // The fault that follows, and the failed requests.
     for (fault, expected) in [
-        ("kind = 'hang', at = '64s', for = '0.5s'", 35.0),
-        ("kind = 'hang', at = '64.1s', for = '0.5s'", 30.0),
+        ("kind = 'hang', at = '64s', for = '0.5s'", 35.02),
+        ("kind = 'hang', at = '64.1s', for = '0.5s'", 30.02),
         ("kind = 'crash', at = '64s', for = '0.5s'", 45.0),
         // A member of SWIM needs longer to leave. So its process ends and starts at once, after
         // 63.1 s.

@@ -119,3 +119,25 @@ fn a_node_that_few_requests_reach_lends_no_capacity() {
         ),
     ]);
 }
+
+/// The round trip leaves 200 ms, so the requests of the first 700 ms of the pause fail.
+#[test]
+fn the_round_trip_and_the_wait_share_one_timeout() {
+    const FAR: &str = "network.latency=400ms";
+    const PAUSE: &str = "faults=[{kind='pause',nodes='all',at='10s',for='900ms'}]";
+    check_small_cluster(&[
+        (&[CLIENTS, BLIND, FAR, PAUSE], "failed_requests", 69.0..=71.0),
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                FAR,
+                PAUSE,
+                "clients={rate='100/s',capacity='200/s',backlog=1000}",
+                "clients.capacity=100000/s",
+            ],
+            "failed_requests",
+            65.0..=75.0,
+        ),
+    ]);
+}

@@ -29,10 +29,12 @@ pub(super) struct Steps {
 }
 
 impl Steps {
-    pub(super) fn new(timeout: Span) -> Steps {
+    pub(super) fn new(timeout: Span, longest_wait: Span) -> Steps {
         let per_timeout = (timeout.nanos() / SHORTEST_STEP.nanos()).min(STEPS_PER_TIMEOUT);
         let length = timeout.scaled(1.0 / (per_timeout as f64 + 0.5)).max(SHORTEST_STEP);
-        Steps { length, per_timeout }
+        // The round trip uses up a part of the timeout.
+        let on_the_way = ((timeout - longest_wait).seconds() / length.seconds()).round() as u64;
+        Steps { length, per_timeout: per_timeout.saturating_sub(on_the_way) }
     }
 
     /// The step that contains a time.

@@ -31,6 +31,8 @@ pub(super) enum Side {
 pub(super) struct ClientGroup<'a> {
     clients: &'a Clients,
     side: Side,
+    /// What the network does to attempts when there is no fault.
+    usual: FailureShares,
     /// When the clients have turned to each leader, beginning with the first election.
     switches: Vec<Time>,
     /// When the leader in use does not reply at once.
@@ -47,11 +49,17 @@ pub(super) struct ClientGroup<'a> {
 
 impl<'a> ClientGroup<'a> {
     /// Follows the leaders of these terms, which are sorted by their start.
-    pub(super) fn new(clients: &'a Clients, side: Side, terms: &[Term<'_>]) -> Self {
+    pub(super) fn new(
+        clients: &'a Clients,
+        side: Side,
+        terms: &[Term<'_>],
+        usual: FailureShares,
+    ) -> Self {
         let first_election = terms.first().map_or(FOREVER, |term| term.leads.start);
         let mut group = ClientGroup {
             clients,
             side,
+            usual,
             switches: vec![first_election],
             disruptions: Periods::default(),
             failing: Periods::from_iter([(Time::ZERO..first_election, Disruption::NO_LEADER)]),
@@ -128,7 +136,8 @@ impl<'a> ClientGroup<'a> {
 
         // A waiting request only succeeds if the leader continues before it is replaced.
         let deadline = replaced_at.min(used.end);
-        self.failing.extend(failing_attempts(&disruptions, self.clients.timeout, deadline).iter());
+        self.failing
+            .extend(failing_attempts(&disruptions, self.usual.longest_wait, deadline).iter());
         self.disruptions.extend(disruptions.iter());
         self.degraded.extend(node.degraded.within(used.clone()));
         self.lost_requests.extend(node.lost_requests.within(used));
@@ -177,8 +186,8 @@ impl<'a> ClientGroup<'a> {
     }
 
     /// Adds the failed, retried and conflicting requests. These clients send `share` of all
-    /// requests. `usual` is what the network does to attempts when there is no fault.
-    pub(super) fn add_requests(&self, share: f64, usual: FailureShares, tally: &mut Tally) {
+    /// requests.
+    pub(super) fn add_requests(&self, share: f64, tally: &mut Tally) {
         // An episode is an unbroken period of failing attempts. Retries save the requests near its
         // end: with 2 retries and a timeout of 1 s, those of the last 2 s. The earlier ones fail.
         let retry_time = self.clients.timeout.times(self.clients.retries.into());
@@ -195,7 +204,7 @@ impl<'a> ClientGroup<'a> {
         let all_fail = |chance| libm::pow(chance, f64::from(self.clients.retries + 1));
         let intact = self.degraded.gaps(ALWAYS).map(|period| (period, 0.0));
         for (period, by_fault) in self.degraded.iter().chain(intact) {
-            let failing_share = either(usual.failing, by_fault);
+            let failing_share = either(self.usual.failing, by_fault);
             for working in self.failing.gaps(period) {
                 let requests = share * tally.requests(&working);
                 tally.add_failed(FailureCause::NETWORK, all_fail(failing_share) * requests);
@@ -208,7 +217,7 @@ impl<'a> ClientGroup<'a> {
         for period in &self.late_writes {
             let intact = self.lost_requests.gaps(period.clone()).map(|part| (part, 0.0));
             for (part, by_fault) in intact.chain(self.lost_requests.within(period.clone())) {
-                let arriving = 1.0 - all_fail(either(usual.lost, by_fault));
+                let arriving = 1.0 - all_fail(either(self.usual.lost, by_fault));
                 late_writes += share * tally.requests(&part) * arriving;
             }
         }
