@@ -141,3 +141,19 @@ fn the_round_trip_and_the_wait_share_one_timeout() {
         ),
     ]);
 }
+
+#[test]
+fn a_node_that_is_cut_off_works_off_its_backlog() {
+    check_small_cluster(&[(
+        &[
+            CLIENTS,
+            BLIND,
+            "clients.capacity=60/s",
+            "clients.backlog=1000",
+            "faults=[{kind='pause',nodes='n0',at='60s',for='10s'},\
+                 {kind='partition',isolate='n0',at='70s',for='100s'}]",
+        ],
+        "failed_requests",
+        5440.0..=5470.0,
+    )]);
+}

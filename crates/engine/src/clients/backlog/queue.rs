@@ -134,6 +134,13 @@ impl RequestQueue {
         }
     }
 
+    /// Serves up to this many of the requests whose clients have given up.
+    pub(super) fn serve_abandoned(&mut self, requests: f64) {
+        // Rounding can make `abandoned` differ from `length` although nothing else waits.
+        let abandoned = if self.waiting.is_empty() { self.length } else { self.abandoned };
+        self.serve(requests.min(abandoned));
+    }
+
     /// The clients of the oldest batch give up, if it has arrived by `step`. The node still has to
     /// serve their requests.
     pub(super) fn abandon(&mut self, step: u64) -> Option<Batch> {

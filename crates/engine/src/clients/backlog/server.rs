@@ -10,6 +10,7 @@
 //! - If it is starting, or its host refuses connections, requests fail at once.
 //! - If it is cut off or silently gone, requests do not reach it. Its queue then stands for the
 //!   clients that wait, so it has no limit, and a request that times out leaves no work behind.
+//!   A node that is only cut off still works off the requests that had reached it.
 //!
 //! Time advances in short *steps*. The requests of one step are a *batch*, and time out together.
 //! `Attempts` lists requests by their retries: `[40.0, 5.0]` are 40 first attempts and 5 retries.
@@ -35,6 +36,8 @@ pub(super) struct Server {
     disruption: Option<Disruption>,
     /// Whether requests get to its process. Otherwise only their clients wait.
     is_reached: bool,
+    /// Whether its process works, even if no requests get to it.
+    is_working: bool,
     /// The share of attempts that fail on its degraded links. They take no capacity.
     link_failure_share: f64,
     /// Why its process is gone; `None` while it runs.
@@ -63,6 +66,7 @@ impl Server {
             queue: RequestQueue::default(),
             disruption: None,
             is_reached: true,
+            is_working: true,
             link_failure_share: 0.0,
             stop_reason: None,
             is_removed: false,
@@ -82,6 +86,9 @@ impl Server {
         nodes_in_service: usize,
     ) -> [Option<Batch>; 3] {
         let cause = self.cause_or(FailureCause::Overload);
+        if self.is_working && !self.is_reached {
+            self.queue.serve_abandoned(self.capacity * seconds);
+        }
         let refused = self.admit_and_serve(seconds, step, cause);
         let lost = (self.link_failure_share > 0.0)
             .then(|| Batch::of_rates(&self.lost_per_s, seconds, step, FailureCause::NETWORK));
@@ -155,11 +162,13 @@ impl Server {
             Some(Disruption::HANG)
         } else if is_paused {
             Some(Disruption::PAUSE)
-        } else if is_cut_off {
-            Some(Disruption::OUTAGE)
         } else {
             None
         };
+        self.is_working = self.disruption.is_none();
+        if self.is_working && is_cut_off {
+            self.disruption = Some(Disruption::OUTAGE);
+        }
         self.is_reached = crash.is_none() && !is_cut_off;
         // During a disruption, all attempts count under its cause, and none as lost on the links.
         self.link_failure_share = if self.disruption.is_none() { failing_share } else { 0.0 };
