@@ -226,15 +226,18 @@ impl Servers {
 
         self.keeps_up = self.nodes_in_service > 0;
         let mut strained = 0;
+        let mut able_to_work = self.members.len();
         for node in &self.affected {
             let server = &mut self.members[*node];
             server.set_arrival_rates(&self.rates_per_node, self.nodes_in_service);
             self.keeps_up &= server.keeps_up();
             if server.is_strained() {
                 strained += 1;
+            } else if server.is_disrupted() {
+                able_to_work -= 1;
             }
         }
-        self.collapse.end_if_recovered(strained, self.members.len(), self.now);
+        self.collapse.end_if_recovered(strained, able_to_work, self.now);
     }
 
     /// Requests arrive and are served for some seconds, in which nothing else changes.

@@ -157,3 +157,18 @@ fn a_node_that_is_cut_off_works_off_its_backlog() {
         5440.0..=5470.0,
     )]);
 }
+
+#[test]
+fn dead_nodes_do_not_count_as_recovered_from_a_collapse() {
+    check_small_cluster(&[(
+        &[
+            CLIENTS,
+            "cluster.nodes=20",
+            "clients.capacity=10/s",
+            "clients.backlog=100",
+            "faults=[{kind='crash',nodes='n0..n17',at='4m'}]",
+        ],
+        "collapsed_s",
+        50.0..=60.0,
+    )]);
+}

@@ -255,6 +255,10 @@ impl Server {
             && !has_failures
     }
 
+    pub(super) fn is_disrupted(&self) -> bool {
+        self.disruption.is_some()
+    }
+
     /// Whether the node has too much work, or none although it could work.
     pub(super) fn is_strained(&self) -> bool {
         match self.disruption {
