@@ -169,7 +169,7 @@ impl Servers {
                 self.apply_change(history, change);
             }
             while let Some(verdict) = self.cursor.take_verdict(next) {
-                self.members[verdict.node.index()].set_removed(verdict.is_marked_down);
+                self.members[verdict.node.index()].removal = verdict.cause;
                 self.mark_affected(verdict.node);
             }
 
@@ -187,7 +187,7 @@ impl Servers {
             self.fail(node.index(), &batch);
         }
         self.mark_affected(node);
-        self.cursor.pass_on_verdict(change);
+        self.cursor.pass_on_verdict(change, self.members[node.index()].verdict);
     }
 
     fn mark_affected(&mut self, node: NodeId) {
@@ -252,7 +252,7 @@ impl Servers {
             // Without a node in service, all new requests fail. Each node takes an equal blame.
             if self.nodes_in_service == 0 {
                 let requests = self.rate * seconds / self.members.len() as f64;
-                let cause = self.members[node].cause_of_removal;
+                let cause = self.members[node].cause_of_removal();
                 let attempts = self.usual_network.arrivals(requests).collect();
                 self.fail(node, &Batch { step, attempts, cause });
             }

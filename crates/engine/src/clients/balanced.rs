@@ -114,8 +114,7 @@ struct Backend<'a> {
     disruptions: Disruptions,
     /// The parts of the disruptions in which no reply comes within the timeout either.
     failing: Disruptions,
-    /// When clients avoid the node, and why. If the node crashes or is deployed in such a period,
-    /// `add_changes` takes that as the cause instead.
+    /// When clients avoid the node, and why they began to.
     removed: Periods<FailureCause>,
 }
 
@@ -135,7 +134,8 @@ impl<'a> Backend<'a> {
         let mut removed = Periods::default();
         if let Some(delay) = clients.removal_delay() {
             for period in &timeline.marked_down {
-                removed.push(period.start + delay..period.end + delay, FailureCause::FalsePositive);
+                let cause = timeline.cause_of_verdict(period);
+                removed.push(period.start + delay..period.end + delay, cause);
             }
         }
         removed = removed.overlaid_with(timeline.not_joined.with_value(FailureCause::Deployment));
@@ -159,11 +159,15 @@ impl<'a> Backend<'a> {
         }
 
         for (period, cause) in self.removed.iter() {
-            // A removal is no false positive if the node has really failed meanwhile.
-            let real_failure = FailureCause::OF_RIGHT_VERDICTS.into_iter().find(|failure| {
-                self.disruptions.within(period.clone()).any(|(_, found)| found.cause == *failure)
-            });
-            changes.add([period], State::Removed, real_failure.unwrap_or(cause));
+            // A needless removal is not to blame for the time in which the node has really failed.
+            let mut real_failures = Periods::default();
+            for (part, disruption) in self.disruptions.within(period.clone()) {
+                if disruption.cause.justifies_verdict() && !cause.justifies_verdict() {
+                    real_failures.push(part.clone(), ());
+                    changes.add([part], State::Removed, disruption.cause);
+                }
+            }
+            changes.add(real_failures.gaps(period), State::Removed, cause);
         }
 
         for (period, failing_share) in self.degraded.iter() {

@@ -36,9 +36,11 @@ impl FailureCause {
     ];
     /// Partitions and packet loss have no cause of their own in the results, and count as pauses.
     pub(super) const NETWORK: FailureCause = FailureCause::Pause;
-    /// The causes for which it is right to take a node out of service: that is no false positive.
-    pub(super) const OF_RIGHT_VERDICTS: [FailureCause; 2] =
-        [FailureCause::Crash, FailureCause::Deployment];
+
+    /// Whether it is right to take a node out of service for this: that is no false positive.
+    pub(super) fn justifies_verdict(self) -> bool {
+        matches!(self, FailureCause::Crash | FailureCause::Deployment)
+    }
 
     pub(super) fn of_stop(reason: StopReason) -> FailureCause {
         match reason {

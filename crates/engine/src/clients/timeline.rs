@@ -116,6 +116,20 @@ impl NodeTimeline {
         self.id.is_none()
     }
 
+    /// Why the node is marked down in this period.
+    pub(super) fn cause_of_verdict(&self, verdict: &Range<Time>) -> FailureCause {
+        if let Some((_, disruption)) = self.of_process.at(verdict.start)
+            && disruption.cause.justifies_verdict()
+        {
+            return disruption.cause;
+        }
+        // A node that leaves is marked down while it drains, and only stops afterwards.
+        match self.down.overlapping(verdict.clone()).next() {
+            Some((_, FailureCause::Deployment)) => FailureCause::Deployment,
+            _ => FailureCause::FalsePositive,
+        }
+    }
+
     /// The disruptions in a period that are the same on both sides of a partition.
     pub(super) fn seen_by_all(&self, period: Range<Time>) -> Disruptions {
         let unreachable = Disruptions::from_iter(self.unreachable.within(period.clone()));

@@ -4,6 +4,7 @@
 use hbsim_test_support::runs::check_small_cluster;
 
 const CLIENTS: &str = "clients.rate=100/s";
+const BACKLOG: &str = "clients={rate='100/s',capacity='200/s',backlog=1000}";
 /// No node is ever marked down.
 const BLIND: &str = "detector.timeout=1h";
 const BREAKER: &str = "clients.breaker={open_for='30s'}";
@@ -128,14 +129,7 @@ fn the_round_trip_and_the_wait_share_one_timeout() {
     check_small_cluster(&[
         (&[CLIENTS, BLIND, FAR, PAUSE], "failed_requests", 69.0..=71.0),
         (
-            &[
-                CLIENTS,
-                BLIND,
-                FAR,
-                PAUSE,
-                "clients={rate='100/s',capacity='200/s',backlog=1000}",
-                "clients.capacity=100000/s",
-            ],
+            &[CLIENTS, BLIND, FAR, PAUSE, BACKLOG, "clients.capacity=100000/s"],
             "failed_requests",
             65.0..=75.0,
         ),
@@ -171,4 +165,18 @@ fn dead_nodes_do_not_count_as_recovered_from_a_collapse() {
         "collapsed_s",
         50.0..=60.0,
     )]);
+}
+
+#[test]
+fn a_removal_keeps_the_cause_of_its_verdict() {
+    const LATE_CRASH: &str = "faults=[{kind='partition',isolate='m0',at='60s',for='100s'},\
+        {kind='crash',nodes='all',at='70s',for='1ms'}]";
+    const CRASH: &str = "faults=[{kind='crash',nodes='all',at='60s',for='20s'}]";
+    const LATE_REMOVAL: &str = "actions.remove.after=30s";
+    check_small_cluster(&[
+        (&[CLIENTS, LATE_CRASH], "failed_requests_false_positive", 9600.0..=9850.0),
+        (&[CLIENTS, LATE_CRASH, BACKLOG], "failed_requests_false_positive", 9600.0..=9850.0),
+        (&[CLIENTS, CRASH, LATE_REMOVAL], "failed_requests_false_positive", 0.0..=0.0),
+        (&[CLIENTS, CRASH, LATE_REMOVAL, BACKLOG], "failed_requests_false_positive", 0.0..=0.0),
+    ]);
 }

@@ -7,7 +7,8 @@ use std::collections::VecDeque;
 
 use hbsim_base::units::{Span, Time};
 
-use crate::history::{History, Status, StatusChange};
+use crate::clients::FailureCause;
+use crate::history::{History, StatusChange};
 use crate::protocol::NodeId;
 
 /// How far a history has been read. Each `take_…` method gives the next item if it is due `now`.
@@ -23,7 +24,8 @@ pub(super) struct HistoryCursor {
 pub(super) struct PendingVerdict {
     time: Time,
     pub node: NodeId,
-    pub is_marked_down: bool,
+    /// `None` for a withdrawal.
+    pub cause: Option<FailureCause>,
 }
 
 impl HistoryCursor {
@@ -82,12 +84,12 @@ impl HistoryCursor {
 
     /// Lets clients learn later whether the node of this change is marked down. Most changes leave
     /// that as it was, but repeating the old value does no harm.
-    pub(super) fn pass_on_verdict(&mut self, change: &StatusChange) {
+    pub(super) fn pass_on_verdict(&mut self, change: &StatusChange, cause: Option<FailureCause>) {
         if let Some(delay) = self.removal_delay {
             self.pending_verdicts.push_back(PendingVerdict {
                 time: change.time + delay,
                 node: change.node,
-                is_marked_down: change.statuses.contains(&Status::MarkedDown),
+                cause,
             });
         }
     }

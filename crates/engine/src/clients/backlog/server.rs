@@ -42,10 +42,10 @@ pub(super) struct Server {
     link_failure_share: f64,
     /// Why its process is gone; `None` while it runs.
     stop_reason: Option<StopReason>,
-    /// Whether clients avoid the node because of a verdict.
-    is_removed: bool,
-    /// The cause under which requests fail if no node at all is in service.
-    pub cause_of_removal: FailureCause,
+    /// Why it is marked down, if it is.
+    pub verdict: Option<FailureCause>,
+    /// The same as far as clients have learned it. They avoid the node while this is set.
+    pub removal: Option<FailureCause>,
 
     /// The attempts that arrive.
     arriving_per_s: Attempts,
@@ -69,8 +69,8 @@ impl Server {
             is_working: true,
             link_failure_share: 0.0,
             stop_reason: None,
-            is_removed: false,
-            cause_of_removal: FailureCause::FalsePositive,
+            verdict: None,
+            removal: None,
             arriving_per_s: zeros.clone(),
             lost_per_s: zeros.clone(),
             to_retry: zeros.clone(),
@@ -172,7 +172,13 @@ impl Server {
         self.is_reached = crash.is_none() && !is_cut_off;
         // During a disruption, all attempts count under its cause, and none as lost on the links.
         self.link_failure_share = if self.disruption.is_none() { failing_share } else { 0.0 };
-        self.note_cause_of_removal();
+
+        if !statuses.contains(&Status::MarkedDown) {
+            self.verdict = None;
+        } else if self.verdict.is_none() || self.stop_reason == Some(StopReason::Left) {
+            // A node that leaves is marked down while it drains, and only stops afterwards.
+            self.verdict = Some(self.cause_of_verdict_now());
+        }
 
         match (old_stop_reason, self.stop_reason) {
             (None, Some(reason)) | (Some(reason), None) => {
@@ -182,26 +188,25 @@ impl Server {
         }
     }
 
-    pub(super) fn set_removed(&mut self, is_removed: bool) {
-        self.is_removed = is_removed;
-        self.note_cause_of_removal();
+    fn cause_of_verdict_now(&self) -> FailureCause {
+        match self.disruption {
+            Some(Disruption { cause, .. }) if cause.justifies_verdict() => cause,
+            _ => FailureCause::FalsePositive,
+        }
     }
 
-    /// Remembers why the node is out of service. After a real failure, such as a crash, the cause
-    /// stays until the node is in service again, even if it runs earlier.
-    fn note_cause_of_removal(&mut self) {
-        if let Some(Disruption { cause, .. }) = self.disruption
-            && FailureCause::OF_RIGHT_VERDICTS.contains(&cause)
-        {
-            self.cause_of_removal = cause;
-        } else if self.is_in_service() {
-            self.cause_of_removal = FailureCause::FalsePositive;
+    /// The cause under which requests fail if no node at all is in service. A needless removal is
+    /// not to blame for the time in which the node has really failed.
+    pub(super) fn cause_of_removal(&self) -> FailureCause {
+        match self.removal {
+            Some(cause) if cause.justifies_verdict() => cause,
+            _ => self.cause_of_verdict_now(),
         }
     }
 
     /// Whether clients send requests to the node, no matter whether it works.
     pub(super) fn is_in_service(&self) -> bool {
-        self.stop_reason != Some(StopReason::NotJoined) && !self.is_removed
+        self.stop_reason != Some(StopReason::NotJoined) && self.removal.is_none()
     }
 
     /// How many of the nodes in service are left without this one.
@@ -265,7 +270,7 @@ impl Server {
             // An action has stopped the node, although it was healthy.
             Some(disruption) => disruption.cause == FailureCause::FalsePositive,
             None => {
-                self.is_removed
+                self.removal.is_some()
                     || self.queue.length() > 0.0
                     || total(&self.arriving_per_s) > self.capacity
             }
