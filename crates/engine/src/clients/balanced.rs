@@ -46,6 +46,8 @@ pub(super) fn add(
     let mut pool = Pool::new(usual.failing);
     // The periods in which every node is failing or removed.
     let mut blackouts = Periods::default();
+    // The periods in which all attempts of a request can go to failing nodes.
+    let mut too_few_retries = Periods::default();
     let mut last_change = Time::ZERO;
     for change in changes.0 {
         if change.time > last_change {
@@ -53,13 +55,20 @@ pub(super) fn add(
             if pool.unusable_nodes() == f64::from(clients.members) {
                 blackouts.push(last_change..change.time, ());
             }
+            if pool.failing_nodes() > f64::from(clients.retries) {
+                too_few_retries.push(last_change..change.time, ());
+            }
         }
         last_change = change.time;
         pool.apply(change);
     }
     pool.add_period(clients, last_change..FOREVER, tally);
 
-    for failover in failovers {
+    for (mut failover, symptom) in failovers {
+        if symptom == Symptom::Refused && clients.retries > 0 {
+            // A retry follows at once, and hides the fault if it is sure to find a working node.
+            failover.end = failover.end.min(too_few_retries.wait_out(failover.start));
+        }
         // If no node works when the failover would end, it lasts until one works again.
         tally.add_failover(failover.start..blackouts.wait_out(failover.end));
     }
@@ -180,7 +189,7 @@ impl<'a> Backend<'a> {
 
     /// Adds the time from each fault until clients have turned to the other nodes, or this node
     /// works again.
-    fn add_failovers(&self, failovers: &mut Vec<Range<Time>>) {
+    fn add_failovers(&self, failovers: &mut Vec<(Range<Time>, Symptom)>) {
         for Episode { period, first, has_crash } in episodes(&self.disruptions) {
             if first.cause == FailureCause::FalsePositive {
                 continue;
@@ -195,9 +204,7 @@ impl<'a> Backend<'a> {
                 None => continue,
             };
 
-            let is_retried_at_once = self.clients.retries > 0 && first.symptom == Symptom::Refused;
-            let recovery = if is_retried_at_once { period.start } else { end };
-            failovers.push(period.start..recovery);
+            failovers.push((period.start..end, first.symptom));
         }
     }
 

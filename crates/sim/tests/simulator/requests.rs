@@ -180,3 +180,18 @@ fn a_removal_keeps_the_cause_of_its_verdict() {
         (&[CLIENTS, CRASH, LATE_REMOVAL, BACKLOG], "failed_requests_false_positive", 0.0..=0.0),
     ]);
 }
+
+#[test]
+fn a_failover_lasts_while_retries_can_be_refused_too() {
+    check_small_cluster(&[(
+        &[
+            CLIENTS,
+            "cluster.nodes=3",
+            "detector.timeout=30s",
+            "clients.retries=1",
+            "faults=[{kind='crash',nodes='n0..n1',at='60s',connections='refused'}]",
+        ],
+        "failover_s_mean",
+        29.0..=30.0,
+    )]);
+}

@@ -37,6 +37,10 @@ impl Pool {
         Pool { usual_failing_share, ..Pool::default() }
     }
 
+    pub(super) fn failing_nodes(&self) -> f64 {
+        total(self.failing)
+    }
+
     /// How many nodes are failing or removed.
     pub(super) fn unusable_nodes(&self) -> f64 {
         total(self.failing) + total(self.removed)
