@@ -116,7 +116,7 @@ impl Backlogs for Servers {
 
 impl Servers {
     pub(super) fn new(clients: &Clients, links: Links, tally: Tally) -> Servers {
-        // Each retry goes to a node that the request has not tried yet.
+        // A request has at most as many attempts as there are nodes.
         let attempts = clients.retries.min(clients.members - 1) as usize + 1;
 
         let mut servers = Servers {
@@ -274,7 +274,7 @@ impl Servers {
     }
 
     /// Handles a batch of attempts that fail at a node. Clients try again in the next step, if they
-    /// have a retry left and a node that they have not tried.
+    /// have a retry left and have made fewer attempts than there are nodes.
     ///
     /// A request counts as `retried` as soon as its first attempt fails. If its last retry fails,
     /// too, it moves from `retried` to `failed`.

@@ -19,9 +19,9 @@ use hbsim_base::units::{Span, Time};
 
 use super::links::FailureShares;
 use super::outcome::Tally;
-use super::periods::Periods;
+use super::periods::{Periods, without_last};
 use super::timeline::{
-    Disruptions, Episode, FOREVER, NodeTimeline, Symptom, episodes, failing_attempts,
+    Disruption, Disruptions, Episode, FOREVER, NodeTimeline, Symptom, episodes, failing_attempts,
 };
 use super::{Breaker, Clients, FailureCause};
 use pool::Pool;
@@ -39,11 +39,12 @@ pub(super) fn add(
     for timeline in timelines {
         let backend = Backend::new(clients, timeline, usual, tally, &mut changes);
         backend.add_changes(&mut changes);
+        backend.add_recoveries(&mut changes);
         backend.add_failovers(&mut failovers);
     }
     changes.0.sort_unstable_by_key(|change| change.time);
 
-    let mut pool = Pool::new(usual.failing);
+    let mut pool = Pool::new(usual.failing, clients.retries);
     // The periods in which every node is failing or removed.
     let mut blackouts = Periods::default();
     // The periods in which all attempts of a request can go to failing nodes.
@@ -79,6 +80,8 @@ pub(super) fn add(
 enum State {
     /// Clients still use the node, but every attempt fails.
     Failing,
+    /// The node is also `Failing`, but works again from this retry of a new request on.
+    Recovering { retry: usize },
     /// Clients avoid the node.
     Removed,
     /// The node's breaker is open, but lets trial requests through. It also counts as `Removed`.
@@ -183,6 +186,27 @@ impl<'a> Backend<'a> {
             for in_service in self.removed.gaps(period) {
                 let working = self.failing.gaps(in_service);
                 changes.add(working, State::Degraded { failing_share }, FailureCause::NETWORK);
+            }
+        }
+    }
+
+    /// Each retry comes one timeout later, unless the attempt was refused. So near the end of an
+    /// episode, a retry finds the node working.
+    fn add_recoveries(&self, changes: &mut Changes) {
+        for Episode { mut period, .. } in episodes(&self.failing) {
+            if self.removed.contains(period.end) {
+                continue;
+            }
+            for retry in 1..=self.clients.retries as usize {
+                let earlier = without_last(&period, self.clients.timeout);
+                for (part, Disruption { cause, symptom }) in
+                    self.failing.within(earlier.end..period.end)
+                {
+                    if symptom != Symptom::Refused {
+                        changes.add(self.removed.gaps(part), State::Recovering { retry }, cause);
+                    }
+                }
+                period = earlier;
             }
         }
     }

@@ -195,3 +195,25 @@ fn a_failover_lasts_while_retries_can_be_refused_too() {
         29.0..=30.0,
     )]);
 }
+
+#[test]
+fn retries_outlast_a_short_outage_of_all_nodes() {
+    const OUTAGE: &str = "faults=[{kind='partition',isolate='switch',at='60s',for='3s'}]";
+    check_small_cluster(&[
+        (
+            &[CLIENTS, BLIND, "cluster.nodes=20", OUTAGE, "clients.retries=0"],
+            "failed_requests",
+            199.0..=201.0,
+        ),
+        (
+            &[CLIENTS, BLIND, "cluster.nodes=20", OUTAGE, "clients.retries=1"],
+            "failed_requests",
+            99.0..=101.0,
+        ),
+        (
+            &[CLIENTS, BLIND, "cluster.nodes=20", OUTAGE, "clients.retries=5"],
+            "failed_requests",
+            0.0..=0.0,
+        ),
+    ]);
+}

@@ -21,6 +21,8 @@ type ByCause = [f64; FailureCause::ALL.len()];
 pub(super) struct Pool {
     /// How many nodes are in service although every attempt fails there.
     failing: ByCause,
+    /// By the number of a retry: how many of them work again from that retry on.
+    recovering: Vec<f64>,
     /// How many nodes clients avoid.
     removed: ByCause,
     /// The requests with which all open breakers together try their nodes in vain.
@@ -33,8 +35,9 @@ pub(super) struct Pool {
 
 impl Pool {
     /// A pool in which all nodes work.
-    pub(super) fn new(usual_failing_share: f64) -> Pool {
-        Pool { usual_failing_share, ..Pool::default() }
+    pub(super) fn new(usual_failing_share: f64, retries: u32) -> Pool {
+        let recovering = vec![0.0; retries as usize + 1];
+        Pool { usual_failing_share, recovering, ..Pool::default() }
     }
 
     pub(super) fn failing_nodes(&self) -> f64 {
@@ -51,6 +54,7 @@ impl Pool {
         let sign = if change.enters { 1.0 } else { -1.0 };
         match change.state {
             State::Failing => self.failing[cause] += sign,
+            State::Recovering { retry } => self.recovering[retry] += sign,
             State::Removed => self.removed[cause] += sign,
             State::HalfOpen { failed_trials_per_s } => {
                 self.failed_trials_per_s[cause] += failed_trials_per_s * sign;
@@ -164,9 +168,17 @@ impl Pool {
         // `all_fail[n]` is the chance that n attempts all fail. At first, only the failing nodes
         // count. If 2 of 10 nodes fail, the list is 1, 2/10, 2/10 × 1/9, 0.
         let mut all_fail = vec![1.0];
-        for n in 0..attempts {
-            let next_fails = (failing_nodes - n as f64).max(0.0) / (nodes_in_service - n as f64);
-            all_fail.push(all_fail[n] * next_fails);
+        for count in 1..=attempts {
+            let mut chance = 1.0;
+            let mut still_failing = failing_nodes;
+            for n in 0..count {
+                // The nodes that fail the later attempts fail now, too, but none is tried twice.
+                still_failing -= self.recovering[n];
+                let later_attempts = (count - 1 - n) as f64;
+                chance *=
+                    (still_failing - later_attempts).max(0.0) / (nodes_in_service - later_attempts);
+            }
+            all_fail.push(chance);
         }
 
         // Each degraded node adds the cases in which one of n + 1 attempts fails there, and the
