@@ -217,3 +217,20 @@ fn retries_outlast_a_short_outage_of_all_nodes() {
         ),
     ]);
 }
+
+/// Requests fail from 60 s to 78 s, and for the 15 s in which clients follow the outdated news of
+/// the second leader.
+#[test]
+fn a_leader_that_is_elected_again_serves_the_clients_that_never_left_it() {
+    check_small_cluster(&[(
+        &[
+            CLIENTS,
+            "topology.kind=lease",
+            "clients.learn_after=60s",
+            "faults=[{kind='crash',nodes='leader',at='60s',for='10s'},\
+                 {kind='crash',nodes='leader',at='75s',for='10s'}]",
+        ],
+        "failed_requests",
+        3100.0..=3400.0,
+    )]);
+}

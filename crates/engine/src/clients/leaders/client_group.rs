@@ -16,7 +16,7 @@ use crate::clients::periods::{Periods, overlap, without_last};
 use crate::clients::timeline::{
     ALWAYS, Disruption, Disruptions, Episode, FOREVER, NodeTimeline, episodes, failing_attempts,
 };
-use crate::clients::{Clients, FailureCause};
+use crate::clients::{Clients, FailureCause, Target};
 
 /// On which side clients are when a partition cuts their leader off.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -113,10 +113,20 @@ impl<'a> ClientGroup<'a> {
         let deposed = if is_fenced { leads.end.min(replaced_at) } else { leads.end };
         // Unless the leader is down at that moment, deposing it is a false positive.
         let cause = node.down.at(deposed).map_or(FailureCause::FalsePositive, |(_, cause)| cause);
-        let refusing = overlap(&(deposed..FOREVER), &used);
+        // It serves these clients again if it is elected again before they have turned away.
+        let mut leads_again = Periods::default();
+        if self.clients.target == Target::Leader {
+            let next = node.leading.partition_point(|period| period.start <= leads.start);
+            for period in node.leading[next..].iter().take_while(|period| period.start < used.end) {
+                leads_again.push(period.clone(), ());
+            }
+        }
+        let refusing = leads_again.gaps(overlap(&(deposed..FOREVER), &used));
+        let refusing: Disruptions =
+            refusing.map(|period| (period, Disruption::refused(cause))).collect();
 
         // Where disruptions overlap, the one on top counts. Crashes and pauses are topmost.
-        let mut disruptions = Periods::from_iter([(refusing, Disruption::refused(cause))])
+        let mut disruptions = refusing
             .overlaid_with(node.without_majority.within(used.clone()).collect())
             .overlaid_with(self.partition_disruptions(node, used.clone()))
             .overlaid_with(node.seen_by_all(used.clone()));
