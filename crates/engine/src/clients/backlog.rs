@@ -182,8 +182,8 @@ impl Servers {
         // Only members serve requests.
         let Some(server) = self.members.get_mut(node.index()) else { return };
 
-        let failing_share = self.links.added_shares(history, &change.statuses).failing;
-        for batch in server.set_statuses(&change.statuses, failing_share) {
+        let links = self.links.added_shares(history, &change.statuses);
+        for batch in server.set_statuses(&change.statuses, links, &self.steps) {
             self.fail(node.index(), &batch);
         }
         self.mark_affected(node);
@@ -266,6 +266,9 @@ impl Servers {
             if let Some(expired_step) = step.checked_sub(self.steps.per_timeout)
                 && let Some(batch) = self.members[node].time_out(expired_step)
             {
+                self.fail(node, &batch);
+            }
+            while let Some(batch) = self.members[node].time_out_on_links(step) {
                 self.fail(node, &batch);
             }
             self.members[node].begin_retries(self.steps.length.seconds());

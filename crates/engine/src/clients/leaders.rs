@@ -84,7 +84,7 @@ fn has_fault_before(time: Time, history: &History, timelines: &[NodeTimeline]) -
     for node in timelines {
         // Crashes, hangs, pauses and links that fail always; and then links that fail sometimes.
         starts.extend(node.seen_by_all(ALWAYS).iter().map(|(fault, _)| fault.start));
-        starts.extend(node.degraded.iter().map(|(fault, _)| fault.start));
+        starts.extend(node.lost_requests.iter().map(|(fault, _)| fault.start));
     }
     starts.iter().any(|start| *start < time)
 }

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 use hbsim_base::units::Span;
 
-use super::periods::Periods;
+use super::periods::{Periods, overlap, without_last};
 use super::timeline::FOREVER;
 use crate::history::{History, Status};
 use crate::latencies::LatencyDistribution;
@@ -38,6 +38,21 @@ pub(super) struct FailureShares {
     pub latency: Span,
     /// How long a request can wait at its node: the timeout without the median round trip.
     pub longest_wait: Span,
+    /// Attempts in this last part of a degradation succeed, because the links heal in time.
+    pub spared: Span,
+}
+
+/// The share of attempts that fail, without the attempts that outlast a degradation.
+pub(super) fn failing_until_healed(shares: &Periods<FailureShares>) -> Periods<f64> {
+    let harmful: Periods<_> = shares.iter().filter(|(_, shares)| shares.failing > 0.0).collect();
+    let mut failing = Periods::default();
+    for (until_healed, ()) in harmful.with_value(()).iter() {
+        for (period, shares) in harmful.within(until_healed.clone()) {
+            let too_early = without_last(&until_healed, shares.spared);
+            failing.push(overlap(&period, &too_early), shares.failing);
+        }
+    }
+    failing
 }
 
 /// The share of attempts that meet at least one of two independent obstacles.
@@ -149,11 +164,21 @@ impl Links {
         let complement = |share: f64| if share < 1.0 - ROUNDING_ERROR { 1.0 - share } else { 0.0 };
         let latency = self.median_latency(quality);
         let longest_wait = self.timeout - latency.times(2).min(self.timeout);
+        let spared = if quality.loss(0.0) == 1.0 {
+            self.timeout // As in a partition.
+        } else if latency >= self.timeout {
+            Span::ZERO // A request that is on its way stays late.
+        } else if quality.loss(0.0) == 0.0 {
+            latency // The reply is no longer delayed.
+        } else {
+            self.timeout - latency // TCP repeats the lost packet.
+        };
         FailureShares {
             failing: complement(succeeding),
             lost: complement(arriving),
             latency,
             longest_wait,
+            spared,
         }
     }
 

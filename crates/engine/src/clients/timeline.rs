@@ -10,7 +10,7 @@ use std::ops::Range;
 use hbsim_base::units::{Span, Time};
 
 use super::FailureCause;
-use super::links::FailureShares;
+use super::links::{FailureShares, failing_until_healed};
 use super::periods::{Periods, without_last};
 use crate::history::Status;
 use crate::protocol::NodeId;
@@ -25,7 +25,7 @@ pub(super) const ALWAYS: Range<Time> = Time::ZERO..FOREVER;
 pub(super) enum Symptom {
     /// An error, at once.
     Refused,
-    /// Nothing, because the process is gone.
+    /// Nothing, because the process is gone, or the request arrives too late.
     Lost,
     /// Nothing, until the node continues.
     Waiting,
@@ -101,14 +101,14 @@ impl NodeTimeline {
             }
         }
 
-        for (period, FailureShares { failing, lost, .. }) in link_failures.iter() {
-            timeline.lost_requests.push(period.clone(), lost);
-            if failing == 1.0 {
-                timeline.unreachable.push(period, Disruption::OUTAGE);
-            } else {
-                timeline.degraded.push(period, failing);
+        for (period, shares) in link_failures.iter() {
+            timeline.lost_requests.push(period.clone(), shares.lost);
+            if let Some(disruption) = Disruption::of_links(shares) {
+                timeline.unreachable.push(period, disruption);
             }
         }
+        timeline.degraded =
+            failing_until_healed(link_failures).iter().filter(|(_, share)| *share < 1.0).collect();
         NodeTimeline { id: Some(node), of_process: pauses.overlaid_with(failures), ..timeline }
     }
 
@@ -147,6 +147,9 @@ impl Disruption {
         Disruption { cause: FailureCause::Pause, symptom: Symptom::Waiting };
     /// Clients cannot tell a node that they do not reach from a paused one.
     pub(super) const OUTAGE: Disruption = Disruption::PAUSE;
+    /// Requests travel for longer than the timeout, so it does not help them if the links heal.
+    pub(super) const DELAY: Disruption =
+        Disruption { cause: FailureCause::NETWORK, symptom: Symptom::Lost };
     /// The wait for the first election counts as a pause, too.
     pub(super) const NO_LEADER: Disruption = Disruption::PAUSE;
     pub(super) const HANG: Disruption =
@@ -157,6 +160,17 @@ impl Disruption {
     pub(super) fn of_stop(refuses_connections: bool, reason: StopReason) -> Disruption {
         let symptom = if refuses_connections { Symptom::Refused } else { Symptom::Lost };
         Disruption { cause: FailureCause::of_stop(reason), symptom }
+    }
+
+    /// `None` unless every attempt fails on these links.
+    pub(super) fn of_links(shares: FailureShares) -> Option<Disruption> {
+        if shares.failing < 1.0 {
+            None
+        } else if shares.spared == Span::ZERO {
+            Some(Disruption::DELAY)
+        } else {
+            Some(Disruption::OUTAGE)
+        }
     }
 
     pub(super) fn refused(cause: FailureCause) -> Disruption {

@@ -119,8 +119,9 @@ fn requests_suffer_the_loss_and_the_delay_of_a_degraded_node() {
         // With a standby, the retry goes to the same node.
         (&[LEADER, RETRY, STANDBYS], 2500.0),
         // The breaker is closed for two requests of 40 ms, and open for two trials of 1 s. In such
-        // a cycle, one request and one trial fail. After 48 cycles, one more request does.
-        (&[ONE, BREAKER], 97.0),
+        // a cycle, one request and one trial fail. The last 300 ms are spared, which leaves
+        // nearly 48 cycles.
+        (&[ONE, BREAKER], 96.0),
         // It does not help to turn to nodes that nothing reaches, whatever the breaker does.
         (&[ALL_LOST, BREAKER], 10_000.0),
         // A request outlasts a short loss of everything.

@@ -234,3 +234,16 @@ fn a_leader_that_is_elected_again_serves_the_clients_that_never_left_it() {
         3100.0..=3400.0,
     )]);
 }
+
+#[test]
+fn a_request_outlasts_a_short_loss_but_not_its_own_delay() {
+    const LOSS: &str = "faults=[{kind='degrade',nodes='all',at='60s',for='1100ms',loss=0.999}]";
+    const DELAY: &str =
+        "faults=[{kind='degrade',nodes='all',at='60s',for='900ms',added_latency='5s'}]";
+    check_small_cluster(&[
+        (&[CLIENTS, BLIND, LOSS], "failed_requests", 9.0..=11.0),
+        (&[CLIENTS, BLIND, LOSS, BACKLOG], "failed_requests", 5.0..=15.0),
+        (&[CLIENTS, BLIND, DELAY], "failed_requests", 89.0..=91.0),
+        (&[CLIENTS, BLIND, DELAY, BACKLOG], "failed_requests", 89.0..=91.0),
+    ]);
+}

@@ -15,9 +15,13 @@
 //! Time advances in short *steps*. The requests of one step are a *batch*, and time out together.
 //! `Attempts` lists requests by their retries: `[40.0, 5.0]` are 40 first attempts and 5 retries.
 
+use std::collections::VecDeque;
+
 use smallvec::smallvec;
 
 use super::queue::{Attempts, Batch, RequestQueue, total};
+use super::steps::Steps;
+use crate::clients::links::FailureShares;
 use crate::clients::timeline::{Disruption, Symptom};
 use crate::clients::{Clients, FailureCause};
 use crate::history::Status;
@@ -40,6 +44,10 @@ pub(super) struct Server {
     is_working: bool,
     /// The share of attempts that fail on its degraded links. They take no capacity.
     link_failure_share: f64,
+    /// Such attempts still succeed if the links heal within this many steps.
+    spared_steps: u64,
+    /// The attempts that wait for that, sorted by the step at whose end they fail.
+    stuck_on_links: VecDeque<(u64, Batch)>,
     /// Why its process is gone; `None` while it runs.
     stop_reason: Option<StopReason>,
     /// Why it is marked down, if it is.
@@ -68,6 +76,8 @@ impl Server {
             is_reached: true,
             is_working: true,
             link_failure_share: 0.0,
+            spared_steps: 0,
+            stuck_on_links: VecDeque::new(),
             stop_reason: None,
             verdict: None,
             removal: None,
@@ -84,18 +94,22 @@ impl Server {
         seconds: f64,
         step: u64,
         nodes_in_service: usize,
-    ) -> [Option<Batch>; 3] {
+    ) -> [Option<Batch>; 2] {
         let cause = self.cause_or(FailureCause::Overload);
         if self.is_working && !self.is_reached {
             self.queue.serve_abandoned(self.capacity * seconds);
         }
         let refused = self.admit_and_serve(seconds, step, cause);
-        let lost = (self.link_failure_share > 0.0)
-            .then(|| Batch::of_rates(&self.lost_per_s, seconds, step, FailureCause::NETWORK));
+        if total(&self.lost_per_s) > 0.0 {
+            let batch = Batch::of_rates(&self.lost_per_s, seconds, step, FailureCause::NETWORK);
+            let last_step = step + self.spared_steps;
+            let position = self.stuck_on_links.partition_point(|(other, _)| *other <= last_step);
+            self.stuck_on_links.insert(position, (last_step, batch));
+        }
         // All other nodes may have gone out of service since the last attempt.
         let retries_without_node = (self.others_among(nodes_in_service) == 0)
             .then(|| Batch::of_rates(&self.retries_per_s, seconds, step, cause));
-        [refused, lost, retries_without_node]
+        [refused, retries_without_node]
     }
 
     /// Moves the requests of some seconds through the queue. Returns those that find no room.
@@ -138,6 +152,15 @@ impl Server {
         Some(Batch { cause: self.cause_or(batch.cause), ..batch })
     }
 
+    /// Returns the next attempts for which the links have not healed in time.
+    pub(super) fn time_out_on_links(&mut self, step: u64) -> Option<Batch> {
+        let (last_step, _) = self.stuck_on_links.front()?;
+        if *last_step > step {
+            return None;
+        }
+        self.stuck_on_links.pop_front().map(|(_, batch)| batch)
+    }
+
     /// Spreads the retries of the last step over the next one, which lasts `seconds`.
     pub(super) fn begin_retries(&mut self, seconds: f64) {
         for (rate, failed) in self.retries_per_s.iter_mut().zip(&mut self.to_retry) {
@@ -145,12 +168,18 @@ impl Server {
         }
     }
 
-    /// Updates the state of the node. `failing_share` of the attempts fail on its links. If its
-    /// process has ended or started, the waiting requests fail, and are returned.
-    pub(super) fn set_statuses(&mut self, statuses: &[Status], failing_share: f64) -> Vec<Batch> {
+    /// Updates the state of the node and its links. If its process has ended or started, or a delay
+    /// has ended, the waiting requests fail, and are returned.
+    pub(super) fn set_statuses(
+        &mut self,
+        statuses: &[Status],
+        links: FailureShares,
+        steps: &Steps,
+    ) -> Vec<Batch> {
+        let was_delayed = self.disruption == Some(Disruption::DELAY);
         let old_stop_reason = self.stop_reason.take();
         let is_paused = statuses.iter().any(|status| matches!(status, Status::Paused(_)));
-        let is_cut_off = statuses.contains(&Status::CutOff) || failing_share == 1.0;
+        let is_cut_off = statuses.contains(&Status::CutOff) || links.failing == 1.0;
         let crash = statuses.iter().find(|status| matches!(status, Status::Crashed { .. }));
 
         self.disruption = if let Some(&Status::Crashed { refuses_connections, reason }) = crash {
@@ -167,11 +196,15 @@ impl Server {
         };
         self.is_working = self.disruption.is_none();
         if self.is_working && is_cut_off {
-            self.disruption = Some(Disruption::OUTAGE);
+            self.disruption = Disruption::of_links(links).or(Some(Disruption::OUTAGE));
         }
         self.is_reached = crash.is_none() && !is_cut_off;
         // During a disruption, all attempts count under its cause, and none as lost on the links.
-        self.link_failure_share = if self.disruption.is_none() { failing_share } else { 0.0 };
+        self.link_failure_share = if self.disruption.is_none() { links.failing } else { 0.0 };
+        self.spared_steps = steps.within(links.spared);
+        if links.failing == 0.0 {
+            self.stuck_on_links.clear();
+        }
 
         if !statuses.contains(&Status::MarkedDown) {
             self.verdict = None;
@@ -183,6 +216,9 @@ impl Server {
         match (old_stop_reason, self.stop_reason) {
             (None, Some(reason)) | (Some(reason), None) => {
                 self.queue.fail_all(FailureCause::of_stop(reason))
+            }
+            _ if was_delayed && self.disruption != Some(Disruption::DELAY) => {
+                std::iter::from_fn(|| self.queue.withdraw(u64::MAX)).collect()
             }
             _ => Vec::new(),
         }
@@ -258,6 +294,7 @@ impl Server {
         self.queue.length() == 0.0
             && total(&self.arriving_per_s) <= self.present_capacity()
             && !has_failures
+            && self.stuck_on_links.is_empty()
     }
 
     pub(super) fn is_disrupted(&self) -> bool {

@@ -37,6 +37,11 @@ impl Steps {
         Steps { length, per_timeout: per_timeout.saturating_sub(on_the_way) }
     }
 
+    /// How many whole steps fit into a span.
+    pub(super) fn within(&self, span: Span) -> u64 {
+        span.nanos() / self.length.nanos()
+    }
+
     /// The step that contains a time.
     pub(super) fn at(&self, time: Time) -> u64 {
         time.nanos() / self.length.nanos()
