@@ -104,7 +104,7 @@ impl Links {
                 by_node.entry(change.node).or_default().push(start..change.time, shares);
             }
             let shares = self.added_shares(history, &change.statuses);
-            if shares.failing > 0.0 {
+            if shares.failing > 0.0 || shares.latency > Span::ZERO {
                 ongoing.insert(change.node, (change.time, shares));
             }
         }

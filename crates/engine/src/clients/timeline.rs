@@ -57,6 +57,8 @@ pub(super) struct NodeTimeline {
     pub degraded: Periods<f64>,
     /// The share of requests that never arrive while the node is unreachable or degraded.
     pub lost_requests: Periods<f64>,
+    /// How much later than usual the other requests arrive.
+    pub added_latency: Periods<Span>,
     /// Clients do not know the node yet.
     pub not_joined: Periods,
     /// When the cluster has marked the node down. These are no `Periods`, because empty ranges must
@@ -103,6 +105,7 @@ impl NodeTimeline {
 
         for (period, shares) in link_failures.iter() {
             timeline.lost_requests.push(period.clone(), shares.lost);
+            timeline.added_latency.push(period.clone(), shares.latency);
             if let Some(disruption) = Disruption::of_links(shares) {
                 timeline.unreachable.push(period, disruption);
             }

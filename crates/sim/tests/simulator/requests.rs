@@ -247,3 +247,19 @@ fn a_request_outlasts_a_short_loss_but_not_its_own_delay() {
         (&[CLIENTS, BLIND, DELAY, BACKLOG], "failed_requests", 89.0..=91.0),
     ]);
 }
+
+/// The standby is promoted after 2 to 3 s. The writes of that time are still on their way.
+#[test]
+fn a_write_conflicts_if_it_arrives_after_the_promotion() {
+    check_small_cluster(&[(
+        &[
+            CLIENTS,
+            "cluster.nodes=1",
+            "actions.fail_over={}",
+            "actions.fail_over.demote_after=1m",
+            "faults=[{kind='degrade',nodes='n0',at='60s',for='60s',added_latency='10s'}]",
+        ],
+        "conflicting_writes",
+        200.0..=300.0,
+    )]);
+}

@@ -7,7 +7,7 @@
 
 use std::ops::Range;
 
-use hbsim_base::units::Time;
+use hbsim_base::units::{Span, Time};
 
 use super::{Term, periods_without_writes};
 use crate::clients::links::{FailureShares, either};
@@ -80,7 +80,11 @@ impl<'a> ClientGroup<'a> {
 
             group.record_disruptions(term, replaced_at, used.clone());
             if !clients.needs_majority {
-                group.record_late_writes(term, replaced_at, used);
+                let delayed = &term.node.added_latency;
+                let punctual = delayed.gaps(used.clone()).map(|sent| (sent, Span::ZERO));
+                for (sent, latency) in punctual.chain(delayed.within(used)) {
+                    group.record_late_writes(term, replaced_at, sent, latency);
+                }
             }
         }
         group
@@ -167,8 +171,19 @@ impl<'a> ClientGroup<'a> {
     }
 
     /// Records the writes that the leader of `term` executes, but that its successor does not know.
-    fn record_late_writes(&mut self, term: &Term<'_>, replaced_at: Time, used: Range<Time>) {
+    /// They are `sent` in this period, and what counts is their arrival, `latency` later.
+    fn record_late_writes(
+        &mut self,
+        term: &Term<'_>,
+        replaced_at: Time,
+        sent: Range<Time>,
+        latency: Span,
+    ) {
         let Term { node, leads } = term;
+        let arrivals = sent.start + latency..sent.end + latency;
+        let when_sent = |part: Range<Time>| {
+            sent.start + (part.start - arrivals.start)..sent.start + (part.end - arrivals.start)
+        };
 
         let unknown_to_successor = match node.cut_off.at(replaced_at) {
             // The successor lacks all that the old leader has accepted since it was cut off.
@@ -176,17 +191,18 @@ impl<'a> ClientGroup<'a> {
             _ => replaced_at..leads.end,
         };
         // The old leader accepts such writes whenever it runs and these clients reach it.
-        let of_process = node.of_process.within(used.clone()).collect();
-        let disruptions = self.partition_disruptions(node, used.clone()).overlaid_with(of_process);
-        self.late_writes.extend(disruptions.gaps(overlap(&unknown_to_successor, &used)));
+        let partitions = self.partition_disruptions(node, sent.clone());
+        for running in node.of_process.gaps(overlap(&unknown_to_successor, &arrivals)) {
+            self.late_writes.extend(partitions.gaps(when_sent(running)));
+        }
 
         // A leader that is replaced during a pause does not know that when it resumes, so it
         // executes the writes that have waited for it.
-        for (pause, disruption) in node.of_process.overlapping(used.clone()) {
+        for (pause, disruption) in node.of_process.overlapping(arrivals.clone()) {
             let resumes_as_leader =
                 pause.end < FOREVER && pause.end <= leads.end && !node.down.contains(pause.end);
             if disruption == Disruption::PAUSE && replaced_at < pause.end && resumes_as_leader {
-                let sent = overlap(&pause, &used);
+                let sent = when_sent(overlap(&pause, &arrivals));
                 match self.side {
                     Side::Outside => self.late_writes.extend(node.cut_off.gaps(sent)),
                     Side::Local => self.late_writes.push(sent),
