@@ -22,7 +22,7 @@ use crate::truth::{Change, Condition, ProcessState, StopReason};
 pub enum Status {
     /// A partition separates it from the rest of the cluster.
     CutOff,
-    /// This fault makes all of its links lose packets, or slows them down.
+    /// This fault makes its links, also those to clients, lose packets, or slows them down.
     Degraded(FaultId),
     /// The process or its application is paused.
     Paused(PauseScope),

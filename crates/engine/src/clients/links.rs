@@ -18,7 +18,7 @@ use crate::history::{History, Status};
 use crate::latencies::LatencyDistribution;
 use crate::network::LinkQuality;
 use crate::network::tcp::{default_rto, retransmission_timeout};
-use crate::protocol::{Latency, NodeId};
+use crate::protocol::{Degradation, DegradedLinks, Latency, NodeId};
 
 /// Linux gives up after this many retransmissions (`tcp_retries2`).
 const MOST_RETRANSMISSIONS: u8 = 15;
@@ -66,6 +66,26 @@ fn beyond(usual: f64, all: f64) -> f64 {
     if all > usual { (all - usual) / (1.0 - usual) } else { 0.0 }
 }
 
+/// What degradations do to the two directions of a link.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) struct RoundTrip {
+    request: LinkQuality,
+    reply: LinkQuality,
+}
+
+impl RoundTrip {
+    pub(super) const UNCHANGED: RoundTrip =
+        RoundTrip { request: LinkQuality::UNCHANGED, reply: LinkQuality::UNCHANGED };
+
+    pub(super) fn degrade_request(&mut self, degradation: &Degradation) {
+        self.request = self.request.combine(LinkQuality::of(degradation));
+    }
+
+    pub(super) fn degrade_reply(&mut self, degradation: &Degradation) {
+        self.reply = self.reply.combine(LinkQuality::of(degradation));
+    }
+}
+
 /// How clients reach the nodes.
 pub struct Links {
     /// The latency and the packet loss of the network, to which a degradation adds.
@@ -75,7 +95,7 @@ pub struct Links {
     pub(super) usual: FailureShares,
     timeout: Span,
     /// The last result. A fault that recurs has the same quality thousands of times.
-    cached_shares: Option<(LinkQuality, FailureShares)>,
+    cached_shares: Option<(RoundTrip, FailureShares)>,
 }
 
 impl Links {
@@ -87,7 +107,7 @@ impl Links {
             timeout,
             cached_shares: None,
         };
-        links.usual = links.total_shares(LinkQuality::UNCHANGED);
+        links.usual = links.total_shares(RoundTrip::UNCHANGED);
         links
     }
 
@@ -118,15 +138,23 @@ impl Links {
     /// What happens to attempts on their way to a node with these statuses, and back. These are
     /// shares of the attempts that the usual network would have let through.
     pub(super) fn added_shares(&mut self, history: &History, statuses: &[Status]) -> FailureShares {
-        let qualities = statuses.iter().filter_map(|status| match status {
-            Status::Degraded(fault) => {
-                Some(LinkQuality::of(&history.degradations[fault].degradation))
+        let mut quality = RoundTrip::UNCHANGED;
+        for status in statuses {
+            let Status::Degraded(fault) = status else { continue };
+            let degradation = &history.degradations[fault].degradation;
+            quality.degrade_reply(degradation);
+            if let DegradedLinks::ToAndFrom(_) = degradation.links {
+                quality.degrade_request(degradation);
             }
-            _ => None,
-        });
-        let Some(quality) = qualities.reduce(LinkQuality::combine) else {
+        }
+        self.shares_added_by(quality)
+    }
+
+    /// The same for any link of this quality.
+    pub(super) fn shares_added_by(&mut self, quality: RoundTrip) -> FailureShares {
+        if quality == RoundTrip::UNCHANGED {
             return FailureShares::default();
-        };
+        }
 
         if let Some((last_quality, shares)) = self.cached_shares
             && last_quality == quality
@@ -145,30 +173,34 @@ impl Links {
     }
 
     /// Sums over all combinations of how often the request and its reply are retransmitted.
-    fn total_shares(&self, quality: LinkQuality) -> FailureShares {
-        let transmissions = self.transmissions(quality);
+    fn total_shares(&self, RoundTrip { request, reply }: RoundTrip) -> FailureShares {
+        let latency = self.median_latency(request);
+        let round_trip = latency + self.median_latency(reply);
+        let requests = self.transmissions(request, round_trip);
+        let replies = self.transmissions(reply, round_trip);
+        let both = request.combine(reply);
+        let latency_factor = f64::midpoint(request.latency_factor, reply.latency_factor);
+
         let mut succeeding = 0.0;
-        for (request_delay, request_chance) in &transmissions {
-            for (reply_delay, reply_chance) in &transmissions {
-                let delay = *request_delay + *reply_delay + quality.added_latency.times(2);
+        for (request_delay, request_chance) in &requests {
+            for (reply_delay, reply_chance) in &replies {
+                let delay = *request_delay + *reply_delay + both.added_latency;
                 let chance = request_chance * reply_chance;
                 if delay <= self.timeout && chance > f64::EPSILON {
-                    let too_slow =
-                        self.chance_too_slow(quality.latency_factor, self.timeout - delay);
+                    let too_slow = self.chance_too_slow(latency_factor, self.timeout - delay);
                     succeeding += chance * (1.0 - too_slow);
                 }
             }
         }
 
-        let arriving = transmissions.iter().map(|(_, chance)| chance).sum();
+        let arriving = requests.iter().map(|(_, chance)| chance).sum();
         let complement = |share: f64| if share < 1.0 - ROUNDING_ERROR { 1.0 - share } else { 0.0 };
-        let latency = self.median_latency(quality);
-        let longest_wait = self.timeout - latency.times(2).min(self.timeout);
-        let spared = if quality.loss(0.0) == 1.0 {
+        let longest_wait = self.timeout - round_trip.min(self.timeout);
+        let spared = if both.loss(0.0) == 1.0 {
             self.timeout // As in a partition.
-        } else if latency >= self.timeout {
-            Span::ZERO // A request that is on its way stays late.
-        } else if quality.loss(0.0) == 0.0 {
+        } else if latency.max(round_trip - latency) >= self.timeout {
+            Span::ZERO // A packet that is on its way stays late.
+        } else if both.loss(0.0) == 0.0 {
             latency // The reply is no longer delayed.
         } else {
             self.timeout - latency // TCP repeats the lost packet.
@@ -187,9 +219,9 @@ impl Links {
     }
 
     /// How late each transmission of a packet is, and the chance that it is the first to arrive.
-    fn transmissions(&self, quality: LinkQuality) -> Vec<(Span, f64)> {
+    fn transmissions(&self, quality: LinkQuality, round_trip: Span) -> Vec<(Span, f64)> {
         let loss = quality.loss(self.loss);
-        let rto = default_rto(self.median_latency(quality).times(2));
+        let rto = default_rto(round_trip);
 
         let mut transmissions = Vec::new();
         let mut delay = Span::ZERO;

@@ -86,6 +86,7 @@ impl Fault for Degrade {
             latency_factor: self.latency_factor,
             added_latency: self.added_latency,
             channel: self.channel.as_ref().map(|channel| channel.number),
+            affects_replies: false,
         };
         self.timing.plan(
             nodes_hit_separately,

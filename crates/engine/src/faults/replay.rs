@@ -87,6 +87,7 @@ impl ReplayEvent {
                 latency_factor: 1.0,
                 added_latency,
                 channel: None,
+                affects_replies: self.kind == ReplayKind::Latency,
             }))
         };
 

@@ -158,6 +158,7 @@ mod tests {
             latency_factor,
             added_latency: Span::ZERO,
             channel: None,
+            affects_replies: false,
         })
     }
 

@@ -203,6 +203,7 @@ impl FaultEffect {
             latency_factor: 1.0,
             added_latency,
             channel: None,
+            affects_replies: false,
         }))
     }
 
@@ -422,14 +423,20 @@ pub struct Degradation {
     /// The only channel that is affected. `None` stands for all.
     #[serde(skip)]
     pub(crate) channel: Option<u8>,
+    /// Whether the senders of [`DegradedLinks::Between`] also suffer it in replies to clients.
+    #[serde(skip)]
+    pub(crate) affects_replies: bool,
 }
 
 impl Degradation {
-    /// The nodes whose links are all degraded, including their links to clients.
+    /// The nodes whose links to clients are degraded.
     pub(crate) fn nodes(&self, target_node: Option<NodeId>) -> Vec<NodeId> {
         match &self.links {
             _ if self.is_around_target() => Vec::from_iter(target_node),
             DegradedLinks::ToAndFrom(nodes) => nodes_in(nodes).collect(),
+            DegradedLinks::Between(senders, _) if self.affects_replies => {
+                nodes_in(senders).collect()
+            }
             DegradedLinks::Between(..) => Vec::new(),
         }
     }

@@ -104,13 +104,13 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
             "kind = 'degrade'\nnodes = 'region:us'\nloss = 0.2",
             "Network",
             "Degradation(Degradation { links: ToAndFrom([4..10, 11..12]), loss: 0.2, \
-             latency_factor: 1.0, added_latency: Span(0), channel: None })",
+             latency_factor: 1.0, added_latency: Span(0), channel: None, affects_replies: false })",
         ),
         (
             "kind = 'degrade'\nlinks = { from = 'all', to = ['m0', 'm1'] }\nlatency_factor = 0.5",
             "Network",
             "Degradation(Degradation { links: Between([0..10], [10..12]), loss: 0.0, \
-             latency_factor: 0.5, added_latency: Span(0), channel: None })",
+             latency_factor: 0.5, added_latency: Span(0), channel: None, affects_replies: false })",
         ),
     ] {
         let plan = plan_of(&format!("{keys}\nat = '2m'\nfor = '30s'"));
@@ -137,7 +137,7 @@ fn nodes_that_are_affected_one_by_one_have_separate_network_faults() {
         (
             "kind = 'degrade'\nloss = 0.5\nnodes",
             "Degradation(Degradation { links: ToAndFrom([]), loss: 0.5, latency_factor: 1.0, \
-             added_latency: Span(0), channel: None })",
+             added_latency: Span(0), channel: None, affects_replies: false })",
         ),
     ] {
         let each =

@@ -263,3 +263,29 @@ fn a_write_conflicts_if_it_arrives_after_the_promotion() {
         200.0..=300.0,
     )]);
 }
+
+#[test]
+fn a_replayed_latency_delays_the_replies() {
+    check_small_cluster(&[
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                "faults=[{kind='replay',nodes='n0',period='1h',offset='0s',\
+                 events=[{kind='latency',at='1m',for='1m',latency='5s'}]}]",
+            ],
+            "failed_requests",
+            2990.0..=3010.0,
+        ),
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                "faults=[{kind='replay',nodes='n0',period='1h',offset='0s',\
+                 events=[{kind='latency',at='1m',for='1m',latency='900ms'}]}]",
+            ],
+            "failed_requests",
+            0.0..=0.0,
+        ),
+    ]);
+}

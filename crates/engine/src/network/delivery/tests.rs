@@ -107,6 +107,7 @@ fn overrides_and_degradations_of_other_links_change_nothing() {
         loss: 1.0,
         latency_factor: 2.0,
         added_latency: Span::ZERO,
+        affects_replies: false,
     };
     network_state.start_degradation(FaultId(1), &Arc::new(degradation), None);
     assert!(!network_state.is_plain());
@@ -137,6 +138,7 @@ fn a_network_with_only_latency_and_independent_loss_is_plain() {
         loss: 0.5,
         latency_factor: 1.0,
         added_latency: Span::ZERO,
+        affects_replies: false,
     };
     network_state.start_degradation(FaultId(7), &Arc::new(degradation), Some(NodeId(1)));
     assert!(!network_state.is_plain());
@@ -191,6 +193,7 @@ fn all_kinds_of_loss_are_independent() {
             loss,
             latency_factor: 1.0,
             added_latency: Span::ZERO,
+            affects_replies: false,
         })
     };
     network_state.start_degradation(FaultId(1), &degradation(0.2), Some(NodeId(1)));
@@ -215,6 +218,7 @@ fn degradation_multiplies_latency() {
         loss: 0.0,
         latency_factor: 2.5,
         added_latency: Span::ZERO,
+        affects_replies: false,
     };
     network_state.start_degradation(FaultId(1), &Arc::new(degradation), Some(NodeId(1)));
     let delivery =
