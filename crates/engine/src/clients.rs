@@ -151,7 +151,7 @@ impl Clients {
 
         let mut tally = Tally::new(self.rate.per_second(), &history.load_factors, measured);
         if self.target == Target::Leader {
-            leaders::add_elected(self, history, timelines, links.usual, &mut tally);
+            leaders::add_elected(self, history, timelines, &mut links, &mut tally);
         } else if let Some(fail_over) = self.actions.fail_over {
             leaders::add_standbys(self, fail_over, history, &timelines, links.usual, &mut tally);
         } else {

@@ -24,8 +24,8 @@ use std::ops::Range;
 use hbsim_base::units::{Span, Time};
 
 use super::Clients;
-use super::links::FailureShares;
-use super::majority::without_majority;
+use super::links::{FailureShares, Links};
+use super::majority::{share_without_majority, without_majority};
 use super::outcome::Tally;
 use super::periods::overlap;
 use super::timeline::{ALWAYS, NodeTimeline};
@@ -44,7 +44,7 @@ pub(super) fn add_elected(
     clients: &Clients,
     history: &History,
     mut timelines: Vec<NodeTimeline>,
-    usual: FailureShares,
+    links: &mut Links,
     tally: &mut Tally,
 ) {
     for position in 0..timelines.len() {
@@ -55,6 +55,9 @@ pub(super) fn add_elected(
         {
             timelines[position].without_majority =
                 without_majority(leader, 0..clients.members, history, &timelines);
+            let shares =
+                share_without_majority(leader, clients.members, history, &timelines, links);
+            timelines[position].degrade_further(&shares);
         }
     }
 
@@ -75,7 +78,7 @@ pub(super) fn add_elected(
     }
 
     let share_of_requests = 1.0;
-    add_terms(clients, &terms, share_of_requests, usual, tally);
+    add_terms(clients, &terms, share_of_requests, links.usual, tally);
 }
 
 /// Whether a partition, a disruption or a degradation begins before `time`.

@@ -4,15 +4,16 @@
 //! For example, a leader of five members needs three, including itself. If two have crashed, and a
 //! third is paused from 10 s to 12 s, the leader has no majority for these two seconds.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use hbsim_base::units::Time;
 
+use super::links::{Links, RoundTrip, failing_until_healed};
 use super::outcome::FailureCause;
 use super::periods::Periods;
 use super::timeline::{ALWAYS, Disruption, Disruptions, NodeTimeline, Symptom};
-use crate::history::History;
+use crate::history::{History, PastDegradation};
 use crate::protocol::NodeId;
 
 /// The periods in which `leader` reaches no majority of `voters` that work. The voters are the
@@ -59,6 +60,108 @@ pub(super) fn without_majority(
         last_change = change.time;
     }
     periods
+}
+
+/// The share of the writes of `leader` that too few of the `members` confirm in time, because their
+/// links are degraded. Each link delays a write as the link of a client delays a request.
+pub(super) fn share_without_majority(
+    leader: NodeId,
+    members: u32,
+    history: &History,
+    timelines: &[NodeTimeline],
+    links: &mut Links,
+) -> Periods<f64> {
+    // What degrades the leader itself fails attempts between clients and the leader already.
+    let mut degradations = Vec::from_iter(history.degradations.values());
+    degradations.retain(|past| !past.degradation.nodes(past.node).contains(&leader));
+    if degradations.is_empty() {
+        return Periods::default();
+    }
+
+    let mut changes = Vec::new();
+    for follower in (0..members).map(NodeId).filter(|member| *member != leader) {
+        let disrupted = disruptions_seen_by(leader, follower, history, timelines).with_value(1.0);
+        let degraded = share_failing_between(leader, follower, &degradations, links);
+        for (period, chance) in degraded.overlaid_with(disrupted).iter() {
+            changes.push((period.start, follower, Some(chance)));
+            changes.push((period.end, follower, None));
+        }
+    }
+    changes.sort_by_key(|(time, ..)| *time);
+
+    let tolerated = (members as usize - 1) / 2;
+    let mut shares = Periods::default();
+    let mut chances_to_miss = BTreeMap::new();
+    let mut last_change = Time::ZERO;
+    for (time, follower, chance) in changes {
+        if chances_to_miss.len() > tolerated && last_change < time {
+            shares.push(
+                last_change..time,
+                chance_of_more_than(tolerated, chances_to_miss.values().copied()),
+            );
+        }
+        match chance {
+            Some(chance) => chances_to_miss.insert(follower, chance),
+            None => chances_to_miss.remove(&follower),
+        };
+        last_change = time;
+    }
+    shares
+}
+
+/// The share of the writes that a follower does not confirm in time because of these degradations.
+fn share_failing_between(
+    leader: NodeId,
+    follower: NodeId,
+    degradations: &[&PastDegradation],
+    links: &mut Links,
+) -> Periods<f64> {
+    let hits_request =
+        |past: &PastDegradation| past.degradation.degrades(past.node, leader, follower);
+    let hits_reply =
+        |past: &PastDegradation| past.degradation.degrades(past.node, follower, leader);
+    let mut starts_and_ends = Vec::new();
+    for (position, past) in degradations.iter().enumerate() {
+        if hits_request(past) || hits_reply(past) {
+            starts_and_ends.extend([(past.period.start, position), (past.period.end, position)]);
+        }
+    }
+    starts_and_ends.sort_unstable();
+
+    let mut shares = Periods::default();
+    let mut active = BTreeSet::<usize>::new();
+    let mut last_change = Time::ZERO;
+    for (time, position) in starts_and_ends {
+        let mut quality = RoundTrip::UNCHANGED;
+        for past in active.iter().map(|position| degradations[*position]) {
+            if hits_request(past) {
+                quality.degrade_request(&past.degradation);
+            }
+            if hits_reply(past) {
+                quality.degrade_reply(&past.degradation);
+            }
+        }
+        shares.push(last_change..time, links.shares_added_by(quality));
+
+        if !active.remove(&position) {
+            active.insert(position);
+        }
+        last_change = time;
+    }
+    failing_until_healed(&shares)
+}
+
+/// The chance that more than `limit` of some independent events happen.
+fn chance_of_more_than(limit: usize, chances: impl Iterator<Item = f64>) -> f64 {
+    // `at_least[n]` is the chance that n or more of the events so far happen.
+    let mut at_least = vec![0.0; limit + 2];
+    at_least[0] = 1.0;
+    for chance in chances {
+        for n in (1..at_least.len()).rev() {
+            at_least[n] += chance * (at_least[n - 1] - at_least[n]);
+        }
+    }
+    at_least[limit + 1]
 }
 
 /// The leader loses or regains one voter.

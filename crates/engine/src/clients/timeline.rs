@@ -10,7 +10,7 @@ use std::ops::Range;
 use hbsim_base::units::{Span, Time};
 
 use super::FailureCause;
-use super::links::{FailureShares, failing_until_healed};
+use super::links::{FailureShares, either, failing_until_healed};
 use super::periods::{Periods, without_last};
 use crate::history::Status;
 use crate::protocol::NodeId;
@@ -113,6 +113,22 @@ impl NodeTimeline {
         timeline.degraded =
             failing_until_healed(link_failures).iter().filter(|(_, share)| *share < 1.0).collect();
         NodeTimeline { id: Some(node), of_process: pauses.overlaid_with(failures), ..timeline }
+    }
+
+    /// Lets these shares of the attempts fail, too, except while the node has no majority anyway.
+    pub(super) fn degrade_further(&mut self, shares: &Periods<f64>) {
+        let mut further = Periods::default();
+        let mut both = Periods::default();
+        for (period, share) in shares.iter() {
+            for part in self.without_majority.gaps(period) {
+                further.push(part.clone(), share);
+                for (common, own_share) in self.degraded.within(part) {
+                    both.push(common, either(own_share, share));
+                }
+            }
+        }
+        self.degraded =
+            std::mem::take(&mut self.degraded).overlaid_with(further).overlaid_with(both);
     }
 
     pub(super) fn is_standby(&self) -> bool {

@@ -448,12 +448,18 @@ impl Degradation {
         one: NodeId,
         other: NodeId,
     ) -> bool {
-        let is_degraded = if self.is_around_target() {
-            target_node == Some(one) || target_node == Some(other)
-        } else {
-            self.affects(one, other) || self.affects(other, one)
-        };
+        let is_degraded =
+            self.degrades(target_node, one, other) || self.degrades(target_node, other, one);
         self.loss == 1.0 && one != other && is_degraded
+    }
+
+    /// Whether it degrades the link from one node to the other.
+    pub(crate) fn degrades(&self, target_node: Option<NodeId>, from: NodeId, to: NodeId) -> bool {
+        if self.is_around_target() {
+            target_node == Some(from) || target_node == Some(to)
+        } else {
+            self.affects(from, to)
+        }
     }
 
     /// Whether it names no links, and so degrades all links of the target of the fault.

@@ -289,3 +289,71 @@ fn a_replayed_latency_delays_the_replies() {
         ),
     ]);
 }
+
+/// With a loss of 90 %, each of two followers misses nine of ten writes, until the last second.
+#[test]
+fn a_write_fails_if_too_few_followers_confirm_it_in_time() {
+    const LEADER: &str = "topology={kind='leader',interval='1s',election_timeout=['30s','40s']}";
+    check_small_cluster(&[
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                "cluster.nodes=3",
+                LEADER,
+                "faults=[{kind='degrade',links={from='all',to='all'},at='200s',for='10s',\
+                 loss=1}]",
+            ],
+            "failed_requests",
+            895.0..=905.0,
+        ),
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                "cluster.nodes=3",
+                LEADER,
+                "faults=[{kind='degrade',links={from='all',to='all'},at='200s',for='10s',\
+                 loss=0.999}]",
+            ],
+            "failed_requests",
+            895.0..=905.0,
+        ),
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                "cluster.nodes=3",
+                LEADER,
+                "faults=[{kind='degrade',links={from='all',to='all'},at='200s',for='10s',\
+                 loss=0.9}]",
+            ],
+            "failed_requests",
+            720.0..=820.0,
+        ),
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                "cluster.nodes=3",
+                LEADER,
+                "faults=[{kind='degrade',links={from='all',to='all'},at='200s',for='10s',\
+                 added_latency='2s'}]",
+            ],
+            "failed_requests",
+            995.0..=1005.0,
+        ),
+        (
+            &[
+                CLIENTS,
+                BLIND,
+                "cluster.nodes=3",
+                LEADER,
+                "faults=[{kind='degrade',links={from='all',to='all'},at='200s',for='10s',\
+                 added_latency='0.1s'}]",
+            ],
+            "failed_requests",
+            0.0..=0.0,
+        ),
+    ]);
+}
