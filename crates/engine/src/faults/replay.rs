@@ -189,13 +189,23 @@ impl Fault for Replay {
                 // The log is a loop: an event before the offset comes in its next repetition.
                 let shifted = event.at + self.period - offset;
                 let mut start = Time::from_nanos(shifted.nanos() % self.period.nanos());
+                let mut periods = Vec::new();
+                // The previous repetition may still be under way when the run begins.
+                let rest = (start + event.r#for).nanos().saturating_sub(self.period.nanos());
+                if rest > 0 {
+                    periods.push(Time::ZERO..Time::from_nanos(rest));
+                }
                 while start <= context.end {
+                    periods.push(start..start + event.r#for);
+                    start += self.period;
+                }
+
+                for Range { start, end } in periods {
                     let fault_id = context.fault_id(occurrences);
                     let (target, effect) = event.effect_on(node, context.cluster);
                     planned.push((start, FaultEvent::Begin { fault_id, target, effect }));
-                    planned.push((start + event.r#for, FaultEvent::End { fault_id }));
+                    planned.push((end, FaultEvent::End { fault_id }));
                     occurrences += 1;
-                    start += self.period;
                 }
             }
         }

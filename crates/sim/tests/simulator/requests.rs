@@ -357,3 +357,17 @@ fn a_write_fails_if_too_few_followers_confirm_it_in_time() {
         ),
     ]);
 }
+
+#[test]
+fn a_replay_begins_in_the_middle_of_an_event() {
+    check_small_cluster(&[(
+        &[
+            CLIENTS,
+            BLIND,
+            "faults=[{kind='replay',nodes='each',period='1h',offset='29m',\
+                 events=[{kind='pause',at='0s',for='30m'}]}]",
+        ],
+        "failed_requests",
+        5890.0..=5910.0,
+    )]);
+}
