@@ -74,6 +74,8 @@ struct NodeFault {
 pub(crate) struct Kill {
     pub refuses_connections: bool,
     pub reason: StopReason,
+    /// Whether the machine stays off.
+    pub is_final: bool,
 }
 
 impl Truth {
@@ -134,7 +136,8 @@ impl Truth {
             }
         };
         // A leave replaces what is left of a restart.
-        let kill = troubles.kill.filter(|_| !(is_back && before.absence.is_some()));
+        let kill =
+            troubles.kill.filter(|kill| kill.is_final || !(is_back && before.absence.is_some()));
         let mut condition =
             Condition { absence, is_killed: kill.is_some(), ..Condition::default() };
 

@@ -90,7 +90,10 @@ fn restart(detector: &mut FailureDetector<impl Detector>, node: NodeId, down: Ti
         let change = truth.borrow_mut().next_change(now).expect("the node has changed");
         detector.condition_changed(change, now);
     };
-    truth.borrow_mut().kill(node, Kill { refuses_connections: false, reason: StopReason::Failure });
+    truth.borrow_mut().kill(
+        node,
+        Kill { refuses_connections: false, reason: StopReason::Failure, is_final: false },
+    );
     pass_on_change(down);
     truth.borrow_mut().start_again(node);
     pass_on_change(up);

@@ -183,7 +183,8 @@ pub(super) fn handle_step(
     // ever killed for starting slowly, that is a mistake, too.
     let has_failed = restarts.killed_for_failure.contains(&node);
     let reason = if has_failed { StopReason::Failure } else { StopReason::FalsePositive };
-    let kill = Kill { refuses_connections: policy.refuses_connections, reason };
+    let is_final = policy.takes == Span::LONGEST;
+    let kill = Kill { refuses_connections: policy.refuses_connections, reason, is_final };
     state.facts.truth.borrow_mut().kill(node, kill);
 }
 

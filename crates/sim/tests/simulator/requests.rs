@@ -371,3 +371,17 @@ fn a_replay_begins_in_the_middle_of_an_event() {
         5890.0..=5910.0,
     )]);
 }
+
+#[test]
+fn a_fenced_machine_stays_off_after_a_leave() {
+    check_small_cluster(&[(
+        &[
+            CLIENTS,
+            "actions.fence={}",
+            "faults=[{kind='pause',nodes='n0',at='20s',for='10s'},\
+                 {kind='leave',nodes='n0',at='60s',for='1s'}]",
+        ],
+        "failed_requests",
+        13990.0..=14010.0,
+    )]);
+}
