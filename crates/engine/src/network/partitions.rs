@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use hbsim_base::units::Time;
 
-use crate::protocol::{BlockedDirection, Cluster, FaultId, NetworkPartition, NodeId};
+use crate::protocol::{BlockedDirection, Cluster, FaultContext, FaultId, NetworkPartition, NodeId};
 
 /// The active partitions, and those that ended recently.
 #[derive(Default)]
@@ -23,8 +23,9 @@ pub struct Partitions {
 struct PartitionSet {
     /// The active partitions between groups of nodes.
     between_sides: Vec<SidedPartition>,
-    /// The last few partitions of `between_sides` that ended, and when.
-    recently_ended: VecDeque<(SidedPartition, Time)>,
+    /// The last few partitions of `between_sides` that ended, and when. Each fault of the scenario
+    /// has its own list, so that a frequent one does not displace the others.
+    recently_ended: BTreeMap<u64, VecDeque<(SidedPartition, Time)>>,
     /// Partitions that isolate a single node, by fault id.
     isolating_faults: BTreeMap<FaultId, (NodeId, BlockedDirection)>,
     /// The state of each node. Empty until a node is isolated.
@@ -145,7 +146,8 @@ impl Partitions {
                 periods.extend(set.isolated_during.get(&node).into_iter().flatten().cloned());
             }
             let active = set.between_sides.iter().map(|partition| (partition, Time::NEVER));
-            let ended = set.recently_ended.iter().map(|(partition, end)| (partition, *end));
+            let ended =
+                set.recently_ended.values().flatten().map(|(partition, end)| (partition, *end));
             for (partition, end) in active.chain(ended) {
                 if partition.blocks(one, other) || partition.blocks(other, one) {
                     periods.push(partition.start..end);
@@ -186,9 +188,11 @@ impl PartitionSet {
         if let Some(position) =
             self.between_sides.iter().position(|partition| partition.fault_id == fault_id)
         {
-            self.recently_ended.push_back((self.between_sides.remove(position), now));
-            if self.recently_ended.len() > REMEMBERED_PARTITIONS {
-                self.recently_ended.pop_front();
+            let ended =
+                self.recently_ended.entry(FaultContext::fault_index_of(fault_id.0)).or_default();
+            ended.push_back((self.between_sides.remove(position), now));
+            if ended.len() > REMEMBERED_PARTITIONS {
+                ended.pop_front();
             }
         }
     }

@@ -94,3 +94,19 @@ fn a_connection_check_notices_gaps_but_no_steady_latency() {
         ),
     ]);
 }
+
+#[test]
+fn frequent_harmless_partitions_do_not_hide_the_guilty_one() {
+    check_small_cluster(&[(
+        &[
+            "cluster.nodes=10",
+            "duration=15m",
+            "topology.kind=swim",
+            "detector.timeout=8s",
+            "faults=[{kind='partition',isolate='n0..n2',at='60s',for='7s',every='30s'},\
+                 {kind='partition',isolate='n9',at='60s',for='1us',every='200ms'}]",
+        ],
+        "false_positives_latency",
+        0.0..=0.0,
+    )]);
+}
