@@ -17,7 +17,7 @@ use hbsim_base::units::{Span, Time};
 use hbsim_engine::control::RunControl;
 use hbsim_engine::detectors::AnyDetector;
 use hbsim_engine::event_log::EventFilter;
-use hbsim_engine::faults::{apply_monitor_lease, plan_all};
+use hbsim_engine::faults::{FaultConfig, apply_monitor_lease, plan_all};
 use hbsim_engine::metrics::{PossibleEvents, RunRecord};
 use hbsim_engine::monitoring::{MonitoringPolicy, VerdictPolicy};
 use hbsim_engine::network::Network;
@@ -121,6 +121,8 @@ pub fn run_traced(
 pub struct PlannedRun<'a> {
     /// All that the faults do, in the order of time.
     pub faults: Vec<(Time, FaultEvent)>,
+    /// The faults of a scenario from which events were planned, with their numbers.
+    pub sources: &'a [(usize, &'a FaultConfig)],
     /// The time that counts. The run ends with it.
     pub measured: Range<Time>,
     /// Latency and packet loss.
@@ -142,7 +144,7 @@ pub fn run_planned(
     let setup = &RunSetup {
         cluster: scenario.cluster(),
         network: planned.network,
-        faults: &with_monitor_lease(planned.faults, scenario),
+        faults: &with_monitor_lease(planned.faults, planned.sources, scenario),
         random_streams: planned.random_streams,
         count_from: planned.measured.start,
         end: planned.measured.end,
@@ -205,8 +207,9 @@ pub fn simulate_scenarios(
     let cluster = scenario.cluster();
     let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
     let end = Time::ZERO + scenario.duration;
-    let plan = plan_all(&scenario.numbered_faults(), &cluster, end, random_streams);
-    let faults = with_monitor_lease(plan, scenario);
+    let sources = scenario.numbered_faults();
+    let plan = plan_all(&sources, &cluster, end, random_streams);
+    let faults = with_monitor_lease(plan, &sources, scenario);
 
     let setup = RunSetup {
         cluster,
@@ -306,10 +309,11 @@ pub(crate) fn footprint_of(scenario: &Scenario) -> Footprint {
 /// Lets monitors lose their role in long faults, if the topology says so.
 fn with_monitor_lease(
     mut faults: Vec<(Time, FaultEvent)>,
+    sources: &[(usize, &FaultConfig)],
     scenario: &Scenario,
 ) -> Vec<(Time, FaultEvent)> {
     if let Some(lease) = scenario.topology_properties().process.monitor_lease {
-        apply_monitor_lease(&mut faults, lease, scenario.cluster());
+        apply_monitor_lease(&mut faults, sources, lease, scenario.cluster());
     }
     faults
 }

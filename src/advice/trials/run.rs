@@ -38,6 +38,8 @@ pub(super) struct Run<'a> {
     pub restart: Option<RestartPolicy>,
     /// What the faults of the scenario do in it.
     planned: Vec<(Time, FaultEvent)>,
+    /// The faults from which these were planned.
+    sources: Vec<FaultConfig>,
     /// The faults under trial, one for each trial in this run.
     pub injected: Vec<Injection>,
 }
@@ -84,6 +86,7 @@ impl<'a> Run<'a> {
             startup: scenario.members.startup,
             restart: scenario.restart_policy(),
             planned: plan_all(&numbered_faults, &scenario.cluster(), horizon, streams),
+            sources: faults,
             injected: Vec::new(),
         }
     }
@@ -175,8 +178,10 @@ impl<'a> Run<'a> {
         }
         faults.sort_by_key(|(time, _)| *time);
 
+        let sources = Vec::from_iter(self.sources.iter().enumerate());
         let planned = PlannedRun {
             faults,
+            sources: &sources,
             measured: time_in_run(self.start)..time_in_run(end),
             network: &self.network,
             random_streams: self.streams,

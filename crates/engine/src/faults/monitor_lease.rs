@@ -8,10 +8,11 @@
 //! pause of 10 s stays as it is. Faults that overlap or touch are one *silence*, and only the
 //! length of that counts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use hbsim_base::units::{Span, Time};
 
+use super::{FaultConfig, Target};
 use crate::protocol::{
     Cluster, FaultContext, FaultEffect, FaultEvent, FaultTarget, MonitorLease, NodeId, NodeRole,
 };
@@ -25,14 +26,21 @@ struct Silencing {
 }
 
 /// Turns each fault in which a monitor loses its lease into a crash. It lasts until a successor
-/// takes over, if there is one.
+/// takes over, if there is one. `faults` are the sources of the plan, with their numbers.
 pub fn apply_monitor_lease(
     plan: &mut Vec<(Time, FaultEvent)>,
+    faults: &[(usize, &FaultConfig)],
     lease: MonitorLease,
     cluster: Cluster,
 ) {
     let ends = FaultEvent::end_times(plan);
-    let silenced = nodes_silenced_together(plan);
+    // A fault of the switch or of a shared host silences the successors, too.
+    let mut hitting_successors = Vec::new();
+    for (number, fault) in faults {
+        if fault.target().is_some_and(Target::is_all_at_once) {
+            hitting_successors.push(*number as u64);
+        }
+    }
 
     // A monitor loses its role in two ways: it is cut off for so long that it exits, or a successor
     // replaces it.
@@ -49,11 +57,7 @@ pub fn apply_monitor_lease(
         if matches!(effect, FaultEffect::Partition(_)) {
             outages.entry(node).or_default().push(fault);
         }
-        // What silences all nodes at once, as a fault of their switch does, silences the
-        // successors, too.
-        if silenced[&(FaultContext::fault_index_of(fault_id), start)].len()
-            < cluster.nodes() as usize
-        {
+        if !hitting_successors.contains(&FaultContext::fault_index_of(fault_id)) {
             with_successor.entry(node).or_default().push(fault);
         }
     }
@@ -109,18 +113,6 @@ fn faults_in_long_silences(
         }
     }
     found
-}
-
-/// For each fault of the scenario and each time at which it begins, the nodes that it silences.
-fn nodes_silenced_together(plan: &[(Time, FaultEvent)]) -> BTreeMap<(u64, Time), BTreeSet<NodeId>> {
-    let mut silenced: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
-    for (start, event) in plan {
-        if let FaultEvent::Begin { fault_id, target, effect } = event {
-            let fault = FaultContext::fault_index_of(*fault_id);
-            silenced.entry((fault, *start)).or_default().extend(silenced_node(*target, effect));
-        }
-    }
-    silenced
 }
 
 /// The node that nobody hears from during this fault.

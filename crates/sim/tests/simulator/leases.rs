@@ -110,3 +110,26 @@ fn a_former_holder_stays_dead_when_the_store_restarts() {
         2.0..=4.0,
     )]);
 }
+
+#[test]
+fn a_monitor_is_replaced_however_its_pause_is_written() {
+    check_small_cluster(&[
+        (
+            &[
+                "topology.replaced_after=10s",
+                "faults=[{kind='pause',nodes=['all','m0'],at='1m',for='1m'}]",
+            ],
+            "unmonitored_s",
+            19.0..=21.0,
+        ),
+        (
+            &[
+                "topology.replaced_after=10s",
+                "faults=[{kind='pause',nodes='all',at='1m',for='1m'},\
+                 {kind='pause',nodes='m0',at='1m',for='1m'}]",
+            ],
+            "unmonitored_s",
+            19.0..=21.0,
+        ),
+    ]);
+}
