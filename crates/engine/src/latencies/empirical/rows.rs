@@ -44,7 +44,8 @@ pub(super) fn read_column(
         .from_reader(text.as_bytes());
     let is_blank = |row: &StringRecord| row.len() == 1 && row[0].is_empty();
     // Reading cannot fail: the text is valid UTF-8 and in memory.
-    let mut rows = reader.into_records().map_while(Result::ok).filter(|row| !is_blank(row));
+    let mut rows =
+        reader.into_records().map_while(Result::ok).filter(|row| !is_blank(row)).peekable();
 
     let position = match column {
         Column::Numbered(number) => *number as usize - 1,
@@ -56,7 +57,12 @@ pub(super) fn read_column(
     };
 
     let mut durations = Vec::new();
-    for row in rows {
+    while let Some(row) = rows.next() {
+        if rows.peek().is_none() && has_open_quote(text, &row) {
+            let reason = "a quote is never closed".to_owned();
+            let error = FileError::new(reason, "close the quote, or delete it");
+            return Err(in_line(error, file, line_of(text, &row)));
+        }
         match parse_cell(&row, position, unit) {
             Ok(value) => durations.push(value),
             Err(mut error) => {
@@ -72,6 +78,15 @@ pub(super) fn read_column(
         }
     }
     Ok(durations)
+}
+
+/// Whether a quote in the last row has swallowed all further lines.
+fn has_open_quote(text: &str, last_row: &StringRecord) -> bool {
+    if !last_row.iter().any(|cell| cell.contains('\n')) {
+        return false;
+    }
+    let lines = text.lines().skip(line_of(text, last_row) - 1);
+    lines.flat_map(|line| line.matches('"')).count() % 2 == 1
 }
 
 /// The position of the only column with this name.

@@ -82,6 +82,7 @@ fn an_invalid_column_is_reported_with_its_line() {
             "line 1 of log: `b` is not a number = if this line is a heading",
         ),
         ("a,b\n1,\n", named("b"), "line 2 of log: column 2 is empty"),
+        ("a,b\n1,\"x\n2,y\n", named("a"), "line 2 of log: a quote is never closed"),
         ("a,b\r\n1,2\r\n\r\n3,NA\r\n", named("b"), "line 4 of log: `NA` is not a number"),
         ("a,b\n1,-2\n", named("b"), "line 2 of log: `-2` is not a valid duration"),
         (
