@@ -38,8 +38,7 @@ use hbsim_base::config::{Assignment, Document, InputFiles};
 use hbsim_base::error::{Diagnostics, Error, MisfitCause, printable};
 
 use crate::scenario::{
-    DETECTOR_KIND, KindChange, NODES_KEY, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds,
-    is_within, remove_empty_tables, set_key,
+    DETECTOR_KIND, KindChange, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds, is_within,
 };
 pub use arguments::{split_axes, values_of_argument};
 pub use axis::SweepAxis;
@@ -188,9 +187,7 @@ impl Sweep {
                 settings.extend(axis.settings(index));
             }
         }
-        // Whole tables are set before their keys. The number of nodes comes last, because it is
-        // distributed over the regions.
-        settings.sort_by_key(|setting| (setting.path() == NODES_KEY, setting.steps.len()));
+        settings.sort_by_key(Setting::order);
         settings
     }
 

@@ -4,7 +4,7 @@
 use hbsim_base::config::{Document, TableEntry, Value, ValueKind, parse_path};
 use hbsim_base::error::{Diagnostics, Error, SourceLocation};
 
-use crate::scenario::{full_path, remove_empty_tables, set_key, with_kind};
+use crate::scenario::{NODES_KEY, full_path, remove_empty_tables, set_key, with_kind};
 
 #[derive(Clone, Debug)]
 pub(super) struct Setting {
@@ -41,12 +41,17 @@ impl Setting {
         settings
     }
 
-    /// Whole tables are set before their keys.
+    /// Whole tables are set before their keys. The number of nodes comes last, because it is
+    /// distributed over the regions.
+    pub(super) fn order(&self) -> (bool, usize) {
+        (self.path() == NODES_KEY, self.steps.len())
+    }
+
     pub(super) fn apply_all(
         mut settings: Vec<Setting>,
         document: &mut Document,
     ) -> Result<(), Error> {
-        settings.sort_by_key(|setting| setting.steps.len());
+        settings.sort_by_key(Setting::order);
         for Setting { steps, key, value } in settings {
             if let Err(reason) = set_key(document, &steps, value, &key) {
                 let diagnostics = Diagnostics::default();
