@@ -74,7 +74,7 @@ fn a_datagram_is_lost_if_any_of_its_packets_is() {
 #[test]
 fn datagrams_are_lost_and_refused_as_between_real_hosts() {
     const HEADERS: f64 = 28.0;
-    let real = CsvTable::read(&project().join("tests/real-servers"), "fragments.csv");
+    let real = CsvTable::read(&project().join("validation/real-servers"), "fragments.csv");
     assert!(real.rows().len() > 3);
     for row in real.rows() {
         let [bytes, loss, sent, received] =

@@ -1,4 +1,4 @@
-//! The presets, compared with stored samples of the real servers. `tests/real-servers/README.md`
+//! The presets, compared with stored samples of the real servers. `validation/real-servers/README.md`
 //! describes the samples.
 
 mod agreement;
@@ -106,7 +106,7 @@ struct Sample {
 }
 
 fn file(name: &str) -> PathBuf {
-    project().join("tests/real-servers").join(name)
+    project().join("validation/real-servers").join(name)
 }
 
 fn presets() -> BTreeMap<String, Preset> {
@@ -630,7 +630,7 @@ fn no_recorded_fault_does_harm_that_tune_calls_survived() {
 #[test]
 fn a_preset_names_the_versions_of_its_samples_or_says_that_it_has_none() {
     let libraries: Vec<BTreeMap<String, String>> =
-        read_rows(&project().join("tests/real-libraries/samples.csv"));
+        read_rows(&project().join("validation/real-libraries/samples.csv"));
     for name in
         built_in::all_scenarios().filter_map(|built_in| built_in.path.strip_prefix("systems/"))
     {
@@ -657,7 +657,7 @@ fn a_preset_lists_exactly_the_faults_of_its_samples() {
         }
     }
     let libraries: Vec<BTreeMap<String, String>> =
-        read_rows(&project().join("tests/real-libraries/samples.csv"));
+        read_rows(&project().join("validation/real-libraries/samples.csv"));
     for sample in libraries {
         if let [name, _nodes, fault, ..] = Vec::from_iter(sample["experiment"].split(' '))[..] {
             faults.entry(name.to_owned()).or_default().extend(sampled_fault(fault));

@@ -29,7 +29,7 @@ fn a_replay_of_the_same_period_lets_about_as_many_sessions_expire() {
             let scenario = format!(
                 "zookeeper-session --nodes {NODES} --set tickTime=500 --set sessionTimeout={timeout_ms} \
                  --set faults=[] --set warmup=0s --set duration={minutes}m --in quiet \
-                 --gc tests/real-servers/gc/{name}-{collector}.log.gz"
+                 --gc validation/real-servers/gc/{name}-{collector}.log.gz"
             );
             real += expiries;
             simulated += metric("false_positives", &scenario) / NODES;

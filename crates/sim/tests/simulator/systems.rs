@@ -93,7 +93,7 @@ const PLATFORMS: &[Row] = &[
 const GOSSIP: &[Row] = &[
     ("cassandra", &["cluster.nodes=3"], 150, First, Mean(18.5)),
     ("cassandra", &["cluster.nodes=3"], 150, All, Mean(19.0)),
-    // From "chitchat 20 crash" in tests/real-libraries/samples.csv.
+    // From "chitchat 20 crash" in validation/real-libraries/samples.csv.
     ("chitchat", &[], 200, First, Measured(5.12, 0.075)),
     ("akka-remote", &[], 40, First, Bounds(10.6, 11.6, 12.6)),
     ("memberlist-lan", &["cluster.nodes=10"], 300, First, Model(5.0, 5.9, 8.3)),
