@@ -16,7 +16,7 @@
 
 use hbsim_base::units::{Span, Time};
 use hbsim_sim::events::{Event, MessageStep, Silence};
-use hbsim_sim::model::{Authority, CheckSchedule, FaultEffect, NodeRole, Opinion};
+use hbsim_sim::model::{Authority, CheckSchedule, FaultEffect, NodeRole, Opinion, TopologyConfig};
 use hbsim_sim::results::{CrashOutcome, CrashRecord};
 use hbsim_sim::scenario::Timeout;
 
@@ -238,6 +238,12 @@ impl Detection<'_> {
             more nodes, would help.";
         let advice = match context.scenario.topology_properties().authority {
             Authority::Majority => dissemination,
+            _ if matches!(context.scenario.topology, TopologyConfig::Leader(_))
+                && first_detected > crashed =>
+            {
+                "The longest part was the election, which needs a majority of nodes that run and \
+                 reach each other."
+            }
             _ if first_detected > crashed => {
                 "The longest part was the agreement between observers. A smaller quorum, or fewer steps \
                  between the observers and the node that decides, would help."
@@ -425,7 +431,11 @@ fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String
              finds it: cluster.heartbeats_by = \"application\"."
         )
     } else {
-        let pause = paused_observer_text(crash, context).unwrap_or_default();
+        let mut pause = paused_observer_text(crash, context).unwrap_or_default();
+        if matches!(scenario.topology, TopologyConfig::Lease(_)) {
+            pause +=
+                " Only the holder of the lease is watched, so no other crash is ever detected.";
+        }
         match scenario.timeout() {
             Timeout::Fixed(timeout) => format!("{reason} The timeout is {timeout}.{pause}"),
             _ => format!("{reason}{pause}"),

@@ -21,8 +21,15 @@ pub(super) struct Remedy {
 /// A quorum that keeps the smaller side of a partition from acting.
 pub(super) fn quorum(incident: &Incident<'_>, try_setting: TrySetting<'_>) -> Option<Remedy> {
     match incident.scenario.topology_model().detection {
-        DetectionModel::Observers { observers, quorum, .. } if quorum <= observers / 2 => {
-            let majority = observers / 2 + 1;
+        DetectionModel::Observers { observers, quorum, .. } => {
+            // In a full mesh, a peer does not watch itself, but it belongs to one of the sides.
+            let cluster = incident.scenario.cluster();
+            let is_full_mesh = cluster.non_members() == 0 && observers + 1 == cluster.members;
+            let voters = if is_full_mesh { observers + 1 } else { observers };
+            let majority = voters / 2 + 1;
+            if quorum >= majority || majority > observers {
+                return None;
+            }
             let text = format!(
                 "A quorum of {majority} of the {observers} observers would have kept the smaller \
                  side from declaring nodes dead. A node that {majority} observers cannot reach is \

@@ -355,7 +355,9 @@ impl Investigation<'_> {
             0 => String::new(),
             waiting => format!(", when {} arrived", count_text(waiting, "message")),
         };
-        let details = format!("{summary}{duration}{waiting}. {subject} worked normally.");
+        let own_pause = self.longest_pause(opinion.pair.subject);
+        let state = if own_pause.is_some() { "was paused, too" } else { "worked normally" };
+        let details = format!("{summary}{duration}{waiting}. {subject} {state}.");
         Diagnosis { summary, details }
     }
 
@@ -452,7 +454,7 @@ impl Investigation<'_> {
             });
         if failure.is_some_and(|failure| watched_since <= failure.until) {
             return Diagnosis {
-                summary: format!("{subject} had only just come back"),
+                summary: format!("{subject} had not been heard since it came back"),
                 details: format!(
                     "{subject} was down{}, and {observer} had not received a heartbeat since then.",
                     duration_text(failure)

@@ -31,7 +31,7 @@ fn explanations_are_as_stored_in_tests_why() {
         ("pause", &["tests/data/why/pause.toml"]),
         ("observer-pause", &["tests/data/why/observer-pause.toml"]),
         ("partition", &["tests/data/why/partition.toml", "--wrong-opinion", "2"]),
-        ("partition-quorum", &["split-brain"]),
+        ("partition-quorum", &["split-brain", "--set", "sweep={}"]),
         ("partition-leader", &["isolated-leader"]),
         (
             "partition-outvoted",
@@ -167,7 +167,7 @@ fn a_missed_goal_prints_the_command_that_shows_its_first_case() {
         ("4-monitor-dies", "metric='undetected',below=1"),
     ] {
         let goal = format!("--set=expect=[{{{goal}}}]");
-        let output = hbsim(&["run", scenario, "--replications=3", &goal]).stdout;
+        let output = hbsim(&["run", scenario, "--replications=3", "--set=sweep={}", &goal]).stdout;
 
         let (_, case) = output.split_once(" is in run ").expect(&output);
         let (_, case) = case.split_once(", at ").expect("a time");
@@ -217,4 +217,30 @@ fn the_tutorial_shows_the_diagram_of_its_scenario() {
 
     let drawn = std::fs::read_to_string(picture).expect("it was written");
     must_all_agree(difference(&project().join("docs/pictures/why.svg"), &drawn).as_slice());
+}
+
+#[test]
+fn an_explanation_allows_for_a_second_circumstance() {
+    for (scenario, faults, words) in [
+        (
+            "split-brain --nodes=4",
+            "{kind='partition',groups=['n0..n1','n2..n3'],at='1m',for='1m'}",
+            "--set topology.quorum=3",
+        ),
+        (
+            "etcd-raft --crash=1",
+            "{kind='crash',nodes='n1',at='1m'},{kind='partition',isolate='n2..n3',at='1m',for='70s'}",
+            "the election, which needs a majority",
+        ),
+        ("paused-lease-holder", "{kind='crash',nodes='n1',at='1m'}", "Only the holder"),
+        (
+            "gc-pauses --nodes=1 --set=timeout=3s",
+            "{kind='pause',nodes='n0',at='90s',for='1.5s'},{kind='pause',nodes='m0',at='91s',for='9s'}",
+            "n0 was paused, too",
+        ),
+    ] {
+        let command = format!("why {scenario} --set=faults=[{faults}]");
+        let text = hbsim_ok(&Vec::from_iter(command.split(' '))).stdout.replace('\n', " ");
+        assert!(text.contains(words), "{text}");
+    }
 }
