@@ -164,9 +164,9 @@ impl Alternative {
         [main_table(&table), Block::Note(notes)].into_iter().chain(charts).collect()
     }
 
-    /// Whether a goal is not shown to be met, or the row could not be simulated at all.
-    pub(crate) fn misses_goal(&self) -> bool {
-        !self.has_runs() || Grade::of_all(&self.goals).is_some_and(|grade| grade != Grade::Met)
+    /// Whether all its goals are shown to be met. `None` if it could not be simulated.
+    pub(crate) fn meets_goals(&self) -> Option<bool> {
+        self.has_runs().then(|| Grade::of_all(&self.goals).is_none_or(|grade| grade == Grade::Met))
     }
 
     fn has_runs(&self) -> bool {
@@ -319,7 +319,10 @@ impl Alternatives {
 
     /// Lets CSV have whatever the table shows, even without `--all-columns`.
     pub(super) fn with_shown_columns(&self, mut data: DataTable) -> DataTable {
-        for shown in main_columns(self) {
+        let mut columns = main_columns(self);
+        // Without undetected crashes, a core column has the same values.
+        columns.retain(|one| one.metric != DETECTION.metric || self.has_any(Metric::Undetected));
+        for shown in columns {
             for column in data.columns.iter_mut().filter(|one| one.presence == Presence::OnRequest)
             {
                 let suffix = column.name.strip_prefix(shown.metric.name());

@@ -185,10 +185,10 @@ impl Finding {
             Finding::NoFailover { .. } => "a failover lacks the majority of all monitors",
             Finding::StuckDown { .. } => "live nodes stay marked down",
             Finding::Unobserved(_) => {
-                "some crashes have too few live observers; a mean is that of the others"
+                "some crashes have too few live observers; the mean detection time leaves them out"
             }
             Finding::Undetected(_) => {
-                "some crashes are never detected; a mean is that of the others"
+                "some crashes are never detected; the mean detection time leaves them out"
             }
             Finding::Overlooked { .. } => {
                 "a dead node counts as alive for a long time that no detection time shows"

@@ -449,6 +449,11 @@ impl AuthorNotes {
     }
 }
 
+/// A number that is already formatted, with its noun: `1 message`, `1.5 messages`.
+pub(super) fn with_noun(number: &str, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == "1" { "" } else { "s" })
+}
+
 fn notice_and_suggestion(notice: &str, suggestion: &str) -> Vec<Block> {
     let mut blocks = Vec::new();
     if !notice.is_empty() {

@@ -140,12 +140,11 @@ fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
             "{axes:?}"
         );
         assert_eq!(
-            chart_titles(&report)[..4],
+            chart_titles(&report)[..3],
             [
                 "False positives against detection time",
                 "False positives per run",
-                "Mean detection time",
-                "Messages per s"
+                "Mean detection time"
             ],
             "{axes:?}"
         );
@@ -246,7 +245,7 @@ fn a_row_is_marked_for_what_was_observed_and_for_nothing_else() {
 fn the_trade_off_comes_first_and_has_a_labelled_curve_for_each_design() {
     for (axes, expected) in [
         (&["timeout=2s,3s"][..], "centralized: 2s, 3s"),
-        (&["loss=0.2,0.3"], "centralized: loss 0.2, loss 0.3"),
+        (&["interval=500ms,1s"], "centralized: interval 500ms, interval 1s"),
         (&["timeout=2s,3s", "topology=pull,gossip"], "pull: 2s, 3s; gossip: 2s, 3s"),
         (
             &["timeout=2s,3s", "interval=100ms,200ms,500ms,1s"],
@@ -293,7 +292,7 @@ fn of_too_many_curves_the_first_and_the_last_are_drawn_and_the_title_says_so() {
 fn a_metric_that_is_zero_everywhere_gets_a_sentence_instead_of_a_chart() {
     let report = sweep(&["timeout=20s,30s"]);
     let sentence = "False positives per run: always zero, with a 95 % upper limit of 0.999.";
-    assert_eq!(chart_titles(&report)[0], sentence);
-    assert!(matches!(main_chart(&report), Some(Drawing::Nothing)));
+    let spare = report.spare_charts.iter().find(|chart| chart.title == sentence).expect(sentence);
+    assert!(matches!(spare.drawing, Drawing::Nothing));
     assert!(report.to_svg().contains("<title>Mean detection time</title>"));
 }

@@ -8,7 +8,7 @@ use super::printing::{Status, print_cost};
 use super::progress::clock;
 use super::session::Resources;
 use crate::commands;
-use crate::commands::Session;
+use crate::commands::{Job, Session};
 
 #[derive(Args)]
 pub(super) struct CheckArguments {
@@ -19,9 +19,11 @@ pub(super) struct CheckArguments {
 }
 
 pub(super) fn check(arguments: &CheckArguments, session: &Session) -> Result<Status, Error> {
-    print_cost(commands::check(
-        &arguments.scenario.read()?,
-        &arguments.resources.apply_to(session),
-        Some(clock),
-    )?)
+    let scenario = arguments.scenario.read()?;
+    let session = &arguments.resources.apply_to(session);
+    if scenario.has_only_cases() {
+        let keeps_runs = true;
+        return print_cost(Job::run_of_cases(scenario, session)?.cost(session, keeps_runs, clock)?);
+    }
+    print_cost(commands::check(&scenario, session, Some(clock))?)
 }

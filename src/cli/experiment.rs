@@ -65,7 +65,7 @@ pub(super) struct OutputOptions {
     #[arg(long, value_name = "FILE")]
     report: Vec<PathBuf>,
     #[command(flatten)]
-    chart: ChartChoice,
+    pub chart: ChartChoice,
     /// The output format
     #[arg(long, value_enum, default_value_t = OutputFormat::Table)]
     format: OutputFormat,

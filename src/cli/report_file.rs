@@ -8,6 +8,7 @@ use hbsim_base::files::{OutputFile, Replaces, shown};
 use hbsim_report::{HTML_SIGNATURE, Report, SVG_SIGNATURE};
 use hbsim_sim::results::Metric;
 
+use crate::answers::charts::{CHARTS_OF_RUN, CHARTS_OF_SETTINGS};
 use crate::commands::Job;
 
 /// What to use instead of a file that cannot be replaced.
@@ -70,6 +71,11 @@ pub(super) struct ChartChoice {
 }
 
 impl ChartChoice {
+    pub(super) fn is_only_for_run(&self) -> bool {
+        let name = self.chart.as_deref().unwrap_or_default();
+        CHARTS_OF_RUN.contains(&name) && !CHARTS_OF_SETTINGS.contains(&name)
+    }
+
     /// Checks that one of the files is for a chart, if one is chosen.
     pub(super) fn check_files(&self, files: &[PathBuf]) -> Result<(), Error> {
         // An unsupported ending such as .png counts as a chart here. It gets its own error later.

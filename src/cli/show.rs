@@ -8,7 +8,7 @@ use hbsim_base::files::create_new;
 use hbsim_sim::scenario::Conditions;
 
 use super::inputs::{Overrides, read_conditions, read_scenario};
-use super::printing::{Status, print, print_to_stderr};
+use super::printing::{Status, print, print_to_stderr, print_warnings};
 use crate::built_in;
 use crate::commands::{Request, Session};
 
@@ -70,6 +70,7 @@ fn scenario_text(
 
     let input = session.add_protocols_to(read_scenario(name, overrides.read()?)?);
     if *resolved {
+        print_warnings(&input.note_on_first_case(), /* quiet */ false);
         return Ok(input.resolved()?.text);
     }
     if !overrides.is_empty() {

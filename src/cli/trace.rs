@@ -7,7 +7,7 @@ use hbsim_base::error::Error;
 use hbsim_base::units::Span;
 
 use super::experiment::ExperimentOptions;
-use super::printing::{Output, Status, print_to_stderr};
+use super::printing::{Output, Status, print_to_stderr, print_warnings};
 use super::session::with_progress;
 use crate::commands;
 use crate::commands::{ScenarioInput, Session, TRACE_SIGNATURE, TraceRequest, TracedNodes};
@@ -73,6 +73,7 @@ pub(super) fn trace(
     };
 
     let quiet = experiment_options.output.quiet;
+    print_warnings(&request.scenario.note_on_first_case(), quiet);
     let output = Output::open(file, TRACE_SIGNATURE, "use another name, such as trace.jsonl")?;
     let trace =
         with_progress(experiment_options.resources.apply_to(session), quiet, |session, _| {

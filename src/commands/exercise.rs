@@ -2,38 +2,54 @@
 //! would meet many goals, too.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
-use hbsim_base::config::{Value, ValueKind};
+use hbsim_base::config::{Document, Value, ValueKind};
 use hbsim_base::error::Error;
 use hbsim_sim::scenario::{Scenario, TOPOLOGY_KIND, is_within};
 
 use super::ScenarioInput;
+use crate::built_in;
 
 /// These may change, unless the task names some of them or of their keys.
 const PROTOCOL: [&str; 3] = ["topology", "detector", "verdict"];
 /// These make no exercise easier.
 const HARMLESS: [&str; 4] = ["name", "about", "try", "seed"];
 
+impl ScenarioInput {
+    /// The exercise as it was set, if this is one: without options, and without edits if it is built
+    /// in.
+    pub(crate) fn as_exercise(&self) -> Option<Document> {
+        let written = self.document_before_kind_changes().ok()?.as_written();
+        let file_name = Path::new(&self.name).file_stem().and_then(|stem| stem.to_str());
+        let built_in = written.text_at("name").or(file_name).and_then(built_in::find);
+        let original = built_in.and_then(|one| Document::parse(one.path, one.text).ok());
+        original.into_iter().chain([written]).find(|document| {
+            document.at("expect").is_some()
+                && Scenario::read(document, self.input_files()).is_ok_and(|one| one.is_exercise())
+        })
+    }
+}
+
 /// The paths of the keys that an option, or an edit of a built-in exercise, must not have changed.
 pub(super) fn forbidden_changes(
     input: &ScenarioInput,
     scenario: &Scenario,
 ) -> Result<Vec<String>, Error> {
-    if !scenario.is_exercise() {
-        return Ok(Vec::new());
-    }
-    let document = input.document_before_kind_changes()?;
-    let written = document.as_written();
-    let original = match ScenarioInput::built_in(written.text_at("name").unwrap_or_default()) {
-        Ok(built_in) if built_in.read_first_cell()?.is_exercise() => built_in.document()?,
-        _ => written,
-    };
+    let Some(original) = input.as_exercise() else { return Ok(Vec::new()) };
+    let unchanged = Scenario::read(&original, input.input_files())?;
     let task = original.text_at("try").unwrap_or_default();
 
-    let mut paths = Vec::new();
-    add_differences(Some(original.root()), Some(document.root()), "", &mut paths);
-    let has_fewer_runs = matches!(original.at("replications").map(|runs| &runs.kind),
-        Some(ValueKind::Integer(Some(runs))) if i64::from(scenario.replications) < *runs);
+    // Another spelling only shows in the first list, and a default that follows another key only in
+    // the second.
+    let mut paths = differences(&original, &input.document_before_kind_changes()?);
+    let in_effect = differences(&unchanged.to_document()?, &scenario.to_document()?);
+    paths.retain(|path| {
+        is_within(path, "sweep")
+            || in_effect.iter().any(|other| is_within(path, other) || is_within(other, path))
+    });
+
+    let has_fewer_runs = scenario.replications < unchanged.replications;
     paths.retain(
         |path| if path == "replications" { has_fewer_runs } else { !is_allowed(path, task) },
     );
@@ -55,6 +71,12 @@ fn is_allowed(path: &str, task: &str) -> bool {
     named.iter().chain(&HARMLESS).any(allows)
 }
 
+fn differences(old: &Document, new: &Document) -> Vec<String> {
+    let mut paths = Vec::new();
+    add_differences(Some(old.root()), Some(new.root()), "", &mut paths);
+    paths
+}
+
 fn add_differences(old: Option<&Value>, new: Option<&Value>, path: &str, paths: &mut Vec<String>) {
     let [old_text, new_text] = [old, new].map(|value| value.map(|value| value.kind.to_string()));
     if old_text == new_text {
@@ -64,8 +86,10 @@ fn add_differences(old: Option<&Value>, new: Option<&Value>, path: &str, paths: 
     let mut keys = BTreeSet::new();
     for value in [old, new].into_iter().flatten() {
         match &value.kind {
-            // Conditions come as a whole.
-            ValueKind::Table(entries) if path != "conditions" => keys.extend(entries.keys()),
+            // Conditions and distributions come as a whole.
+            ValueKind::Table(entries) if path != "conditions" && !path.ends_with("latency") => {
+                keys.extend(entries.keys())
+            }
             _ => return paths.push(path.to_owned()),
         }
     }

@@ -4,11 +4,12 @@ use std::path::{Path, PathBuf};
 
 use hbsim_base::config::{Assignment, Document, InputFile, InputFiles, ValueKind, closest_match};
 use hbsim_base::error::{Error, printable};
+use hbsim_sim::runner::Plan;
 use hbsim_sim::scenario::{
-    Conditions, NODES_KEY, Scenario, TriedKinds, change_kinds, full_path, remove_empty_tables,
-    set_from_argument, use_conditions_file,
+    Conditions, DETECTOR_KIND, NODES_KEY, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds,
+    full_path, has_only_cases, remove_empty_tables, set_from_argument, use_conditions_file,
 };
-use hbsim_sim::sweep::{Sweep, has_only_cases, replace_cases_that_set, take_first_case};
+use hbsim_sim::sweep::{Sweep, replace_cases_that_set, take_first_case};
 use serde::{Deserialize, Serialize};
 
 use super::{ConditionsInput, Protocols, list_presets};
@@ -109,8 +110,7 @@ impl ScenarioInput {
             .map_err(|error| error_for_foreign_file(&self.name).unwrap_or(error))?;
         // The user's own protocols are further values for `topology.kind`.
         document.added_kinds.clone_from(&self.protocols.0);
-        let mut given = Vec::from_iter(self.set.iter().chain(axes).map(|one| one.key.as_str()));
-        given.extend(self.nodes.map(|_| NODES_KEY));
+        let given = self.given_keys(axes);
         // `--sweep case=…` asks for the cases, and `--set sweep={}` for none of them.
         if !given.contains(&"case") && !given.contains(&"sweep") {
             replace_cases_that_set(&given, &mut document)?;
@@ -136,6 +136,44 @@ impl ScenarioInput {
 
         remove_empty_tables(&mut document);
         Ok(document)
+    }
+
+    /// The keys that the options and these axes set.
+    fn given_keys<'a>(&'a self, axes: &'a [Assignment]) -> Vec<&'a str> {
+        let mut keys = Vec::new();
+        for Assignment { key, value } in self.set.iter().chain(axes) {
+            let is_word = !value.contains('{');
+            keys.push(match key.as_str() {
+                "topology" if is_word => TOPOLOGY_KIND,
+                "detector" if is_word => DETECTOR_KIND,
+                other => other,
+            });
+        }
+        keys.extend(self.nodes.map(|_| NODES_KEY));
+        keys.extend(self.seed.map(|_| "seed"));
+        keys.extend(self.replications.map(|_| "replications"));
+        if self.conditions.is_some() {
+            keys.extend(["conditions", "network.latency", "network.loss", "network.bursts"]);
+        }
+        keys
+    }
+
+    /// The first of several cases, with options that make any command take only that one.
+    pub(super) fn first_case(&self) -> Result<ScenarioInput, Error> {
+        let mut input = self.clone();
+        if self.has_only_cases() {
+            let mut document = self.document_before_kind_changes()?;
+            let sweep = Sweep::extract(&mut document, &[], &[])?;
+            input.set.push(Assignment::new("sweep", "{}"));
+            input.set.extend(Plan::of_sweep(document, self.input_files(), sweep)?.assignments(0));
+        }
+        Ok(input)
+    }
+
+    /// For commands that print no other warnings.
+    pub(crate) fn note_on_first_case(&self) -> Vec<String> {
+        let document = self.document().ok().filter(|_| self.has_only_cases());
+        document.map(|document| document.notes).unwrap_or_default()
     }
 
     pub(super) fn input_files(&self) -> InputFiles {

@@ -37,7 +37,7 @@ pub(super) fn replay(
         .ok_or_else(|| control.reason_to_stop())?;
     let history = output.history.expect("a run that records events keeps its history");
 
-    let one_run = ScenarioInput { replications: Some(1), ..input.clone() };
+    let one_run = ScenarioInput { replications: Some(1), ..input.first_case()? };
     Ok(Report {
         command: command_about("run", &one_run),
         warnings: scenario.warnings(),

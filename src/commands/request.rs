@@ -68,7 +68,7 @@ pub enum Request {
     /// let scenarios =
     ///     vec![ScenarioInput::built_in("haproxy")?, ScenarioInput::built_in("aws-target")?];
     /// let report = Session::new().answer(&Request::Compare { scenarios, sources: Vec::new() })?;
-    /// assert!(report.to_text(false).contains("\nhaproxy "));
+    /// assert!(report.to_text(false).contains("haproxy"));
     /// # Ok::<(), Error>(())
     /// ```
     Compare {

@@ -222,7 +222,10 @@ impl SweepCommand {
         workspace.add_to_manifest("digest", digest.to_string());
 
         let first = &plan.scenario(0)?;
-        let missed_goal = self.requires_goals && alternatives.iter().any(Alternative::misses_goal);
+        let missed_goal = self.requires_goals
+            && alternatives
+                .iter()
+                .any(|one| one.meets_goals().map_or(!first.expectations.is_empty(), |met| !met));
         let mut report =
             sweep_report(alternatives, &workspace.shown_metrics, plan.axes(), first, data);
         report.missed_goal = missed_goal;

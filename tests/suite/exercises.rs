@@ -93,7 +93,7 @@ fn each_lesson_names_the_next_exercise() {
     for (position, section) in sections.iter().enumerate() {
         let next = names
             .get(position + 1)
-            .map_or("hbsim sweep".to_owned(), |next| format!("hbsim run {next}"));
+            .map_or("hbsim run github-2018".to_owned(), |next| format!("hbsim run {next}"));
         assert!(section.starts_with(names[position]) && section.contains(&next), "{section}");
     }
 }

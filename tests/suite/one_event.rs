@@ -98,7 +98,7 @@ fn a_crash_of_a_node_that_is_marked_down_has_no_detection_time() {
 
     for (command, words) in [
         ("why - --crash 2", "It was already marked down."),
-        ("compare - --topologies pull", "mean detection 5.2"),
+        ("compare - --topologies pull", "mean detection time 5.2"),
         ("run - --set warmup=2m", "none, because no node that crashed was still trusted"),
     ] {
         let arguments = Vec::from_iter(command.split(' ').chain(["--set", "probation=30s"]));
@@ -137,6 +137,9 @@ fn the_start_of_a_run_is_no_daily_rate() {
 
         let sweep = ["sweep", "-", "--sweep", "warmup=0s,5m"];
         let table = hbsim_with_input(&scenario, &sweep).stdout;
-        assert!(table.lines().any(|line| line.contains("  start")), "a column shows them: {table}");
+        assert!(
+            table.lines().any(|line| line.contains("  the start")),
+            "a column shows them: {table}"
+        );
     }
 }

@@ -131,7 +131,7 @@ fn a_description_has_the_time_of_all_cells_of_a_sweep() {
     let three = describe(built_in("gc-pauses"), vec![Assignment::new("seed", "1..3")]);
     assert_eq!(
         (&one["swept"], &three["swept"], &one["faults"]),
-        (&json!([]), &json!(["seed"]), &json!(1))
+        (&json!([]), &json!(["seed"]), &json!(2))
     );
     assert!((seconds(&three, "messages") / seconds(&one, "messages") - 3.0).abs() < 1e-9);
     assert_eq!(

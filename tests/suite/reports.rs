@@ -153,7 +153,7 @@ fn report_of_a_comparison_or_of_several_results_folders() {
         &["other.toml and small.toml", "against detection time", "<table", "that differ"],
     );
     assert!(
-        page.contains("Brackets give") && page.contains("All scenarios have the same 4 crashes")
+        page.contains("Parentheses show") && page.contains("All scenarios have the same 4 crashes")
     );
     let folders = [("one", &file), ("two", &other)].map(|(name, file)| {
         let out = folder.join(name);
@@ -394,7 +394,7 @@ fn each_chart_of_a_page_can_be_written_by_its_name_with_a_title_and_a_subtitle()
     let [out, chart] = ["out", "chart.svg"].map(|name| folder.join(name));
     for (command, expected) in [
         ("run --traffic", "durations detection false-positives messages crash timeline"),
-        ("sweep", "trade-off false-positives detection messages heat-map"),
+        ("sweep", "trade-off false-positives detection heat-map"),
         ("tune --set timeout=8s", "trade-off"),
     ] {
         let mut arguments = Vec::from_iter(command.split(' '));

@@ -51,7 +51,7 @@ fn page_of(text: &str) -> Report {
 #[test]
 fn text_begins_with_the_answer_and_has_details_only_on_request() {
     let rows = vec![vec!["gossip".to_owned(), "9 s".to_owned()]];
-    let table = ReportTable::new(&["name", "#detection\np99"], rows);
+    let table = ReportTable::new(&["name", "#detection p99"], rows);
     let report = Report {
         overview: vec![Block::Facts(vec![("cost".to_owned(), "low".to_owned())])],
         details: vec![Section::new("Empty", []), Section::new("More", [Block::Table(table)])],

@@ -181,6 +181,14 @@ impl Load for Scenario {
     }
 }
 
+/// Whether `[sweep]` has named cases and nothing else. Such a file can also stand for one scenario.
+pub fn has_only_cases(document: &Document) -> bool {
+    let Some(ValueKind::Table(entries)) = document.at("sweep").map(|sweep| &sweep.kind) else {
+        return false;
+    };
+    entries.len() == 1 && entries.contains_key("cases")
+}
+
 // The file.
 impl Scenario {
     /// Reads the text of a scenario. Files that it names are looked for in the current folder.
@@ -189,18 +197,13 @@ impl Scenario {
     }
 
     /// Reads a scenario. `loader` finds the files that it names; a folder can be passed directly.
-    /// Of several named cases, this reads the first.
+    /// Of a file with named cases, this reads what they have in common.
     pub fn read(document: &Document, loader: impl Into<FileLoader>) -> Result<Scenario, Error> {
-        if crate::sweep::has_only_cases(document) {
-            let mut first_case = document.clone();
-            crate::sweep::take_first_case(&mut first_case)?;
-            return Scenario::read(&first_case, loader);
-        }
-
         let diagnostics = Diagnostics::default();
         // Nothing else is checked in a sweep, because its axes may set required keys.
         if let ValueKind::Table(entries) = &document.root().kind
             && let Some(sweep) = entries.get("sweep")
+            && !has_only_cases(document)
         {
             let reason = "this file is a sweep, but a single scenario is needed";
             let help = format!(

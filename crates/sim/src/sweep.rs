@@ -42,7 +42,7 @@ use crate::scenario::{
 };
 pub use arguments::{split_axes, values_of_argument};
 pub use axis::SweepAxis;
-pub use cases::{has_only_cases, replace_cases_that_set, take_first_case};
+pub use cases::{replace_cases_that_set, take_first_case};
 use cells::{PathSearch, SweepCells};
 use setting::Setting;
 pub use writing::sweep_of_cases;

@@ -196,7 +196,9 @@ impl<'a> Layout<'a> {
             return Charts { shown: shown.collect(), spare: Vec::new() };
         }
 
-        let mut columns = Vec::from_iter(harm_columns(table).first().copied());
+        let harms = harm_columns(table);
+        let harm = harms.iter().find(|harm| !self.is_flat(**harm)).or(harms.first());
+        let mut columns = Vec::from_iter(harm.copied());
         columns.extend(table.first_in_all_rows(&FAILED_REQUESTS));
         columns.extend([FALSE_POSITIVES, DETECTION]);
         columns.extend(main_columns(table).into_iter().filter(|column| *column == FALSE_DOWNTIME));
@@ -227,7 +229,7 @@ impl<'a> Layout<'a> {
         Charts { shown, spare }
     }
 
-    /// Whether all lines of a metric would be level, or all its bars alike, but for chance.
+    /// Whether all values of a metric are alike, but for chance.
     fn is_flat(&self, column: Column) -> bool {
         let is_level = |rows: &Vec<&Alternative>| {
             let estimates =
@@ -242,7 +244,8 @@ impl<'a> Layout<'a> {
             };
             estimates.iter().all(|one| estimates.iter().all(|other| is_near(one, other)))
         };
-        if self.x_axis.is_some() {
+        // That a shorter interval costs more messages needs no chart of level lines.
+        if self.x_axis.is_some() && COSTS.contains(&column) {
             self.lines.iter().all(is_level)
         } else {
             is_level(&self.lines.concat())

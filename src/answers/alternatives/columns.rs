@@ -60,7 +60,7 @@ impl Column {
     pub(super) fn importance(self, table: &Alternatives) -> Importance {
         let is_main = self.is_detection_time()
             || [FALSE_POSITIVES, FALSE_POSITIVE_RATE, MESSAGES].contains(&self);
-        if is_main || !table.chosen.is_empty() {
+        if is_main || harm_columns(table).first() == Some(&self) || !table.chosen.is_empty() {
             Importance::Essential
         } else if has_goal(table, self)
             || harm_columns(table).contains(&self)
@@ -273,7 +273,7 @@ fn false_positive_columns(table: &Alternatives) -> Vec<Column> {
 
 /// What `run` would stress for any row, such as a split brain.
 pub(super) fn harm_columns(table: &Alternatives) -> Vec<Column> {
-    let occurs = |metric: &Metric| table.visible_rows().any(|one| one.harms.contains(metric));
+    let occurs = |metric: &Metric| table.simulated().any(|one| one.harms.contains(metric));
     HARMS.into_iter().filter(occurs).map(Column::plain).collect()
 }
 

@@ -57,6 +57,9 @@ pub(super) fn column_notes(rows: &Alternatives, columns: &[Column]) -> Vec<Strin
     {
         sentences.push(format!("A run has {}.", counted(crashes, "crash")));
     }
+    if columns.iter().any(|column| column.metric == Metric::FalseDowntime) {
+        sentences.push("False downtime is the time in which live nodes are marked down, summed over the nodes.".to_owned());
+    }
     if columns.iter().any(|column| column.metric == Metric::Verdicts) {
         sentences.push("Verdicts are detected crashes and false positives together.".to_owned());
     }

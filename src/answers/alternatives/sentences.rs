@@ -13,7 +13,7 @@ use super::{Alternative, Alternatives};
 use crate::answers::expectations::Grade;
 use crate::answers::findings::Finding;
 use crate::answers::rare_faults::too_short_sentence;
-use crate::answers::setup::{list_text, range_text};
+use crate::answers::setup::{list_text, range_text, with_noun};
 
 /// A sentence for each kind of finding that marks a row: `In 2 settings (overload), a node gets
 /// more messages than it can handle.`
@@ -95,9 +95,9 @@ pub(super) fn common_cost_sentence(rows: &Alternatives) -> Option<String> {
     }
     let first = rows.visible_rows().next()?;
     Some(format!(
-        "Each {} sends {} messages/s, or about {}.",
+        "Each {} sends {}/s, or about {}.",
         rows.noun,
-        first.cell(MESSAGES),
+        with_noun(&first.cell(MESSAGES), "message"),
         first.cell(BYTES)
     ))
 }

@@ -427,17 +427,17 @@ fn missing_interval_ends_fail_with_advice() {
         (
             "wrong_opinion_s_mean",
             "below = \"1h\"",
-            "one run gives no interval: use more replications",
+            "one run gives no confidence interval: use more replications",
             &single_run,
         ),
         (
             "query_accuracy",
             "above = 0.1",
-            "one run gives no interval: use more replications",
+            "one run gives no confidence interval: use more replications",
             &single_run,
         ),
-        ("false_downtime_s", "below = 1000", "one run gives no interval", &single_run),
-        ("messages_per_s", "below = 1000", "one run gives no interval", &single_run),
+        ("false_downtime_s", "below = 1000", "one run gives no confidence interval", &single_run),
+        ("messages_per_s", "below = 1000", "one run gives no confidence interval", &single_run),
     ] {
         let result = check(metric, bound, records);
         assert!(!result.is_met() && result.text().contains(words), "{}", result.text());

@@ -14,7 +14,7 @@ use super::RunReport;
 use crate::answers::causes::FAILURE_CAUSES;
 use crate::answers::charts::{differ, upper_bound};
 use crate::answers::clients::{availability_text, request_count};
-use crate::answers::setup::{message_size_text, runs_text};
+use crate::answers::setup::{message_size_text, runs_text, with_noun};
 use crate::answers::uncertainty::format_estimate;
 
 /// The figures that apply to this scenario, with their names.
@@ -141,7 +141,8 @@ fn already_down_fact(report: &RunReport<'_>) -> Option<String> {
 }
 
 fn false_downtime_fact(report: &RunReport<'_>) -> Option<String> {
-    let mut text = per_run_if_any(report, Metric::FalseDowntime)? + " node-seconds per run";
+    let mut text =
+        with_noun(&per_run_if_any(report, Metric::FalseDowntime)?, "node-second") + " per run";
 
     // Without a false positive, a live node is only marked down between its restart and its
     // first heartbeat.
@@ -168,7 +169,7 @@ fn split_brain_fact(report: &RunReport<'_>) -> Option<String> {
 
 fn unmonitored_fact(report: &RunReport<'_>) -> Option<String> {
     let seconds = per_run_if_any(report, Metric::Unmonitored)?;
-    Some(format!("{seconds} node-seconds per run in which nobody can decide"))
+    Some(with_noun(&seconds, "node-second") + " per run in which nobody can decide")
 }
 
 fn overload_fact(report: &RunReport<'_>) -> Option<String> {
@@ -344,14 +345,15 @@ fn restarts_fact(report: &RunReport<'_>) -> Option<String> {
     let unnecessary = short_number(report.per_run(Metric::UnnecessaryRestarts));
     let downtime = short_number(report.per_run(Metric::RestartDowntime));
     Some(format!(
-        "{all} per run, {unnecessary} of working nodes; {downtime} node-seconds of downtime"
+        "{all} per run, {unnecessary} of working nodes; {} of downtime",
+        with_noun(&downtime, "node-second")
     ))
 }
 
 fn between_regions_fact(report: &RunReport<'_>) -> Option<String> {
     let messages = short_number(report.value(Metric::MessagesBetweenRegionsPerSecond)?);
     let bytes = byte_rate(report.value(Metric::BytesBetweenRegionsPerSecond)?);
-    Some(format!("{messages} messages/s, {bytes}"))
+    Some(format!("{}/s, {bytes}", with_noun(&messages, "message")))
 }
 
 /// How often a region falls silent, and what the other value of `silent_region` would do.
@@ -379,13 +381,13 @@ fn cost_fact(report: &RunReport<'_>) -> Option<String> {
     let busiest = report.value(Metric::BusiestNodeMessagesPerSecond)?;
     let bottleneck = match report.scenario.cluster().monitors {
         1 => "all through one monitor".to_owned(),
-        _ => format!("busiest node {} messages/s", short_number(busiest)),
+        _ => format!("busiest node {}/s", with_noun(&short_number(busiest), "message")),
     };
     let with_all = messages_while_all_are_up(report.scenario, report.records)
         .map_or(String::new(), |rate| format!(" ({} while all nodes are up)", short_number(rate)));
     Some(format!(
-        "{} messages/s{with_all}, {}, {bottleneck}",
-        short_number(messages),
+        "{}/s{with_all}, {}, {bottleneck}",
+        with_noun(&short_number(messages), "message"),
         byte_rate(report.value(Metric::BytesPerSecond)?)
     ))
 }

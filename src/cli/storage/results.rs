@@ -81,7 +81,7 @@ impl StoredResults {
     pub(crate) fn scenario(&self) -> Result<ScenarioInput, Error> {
         let Request::Run { scenario, .. } = &self.request else {
             let folder = shown(&self.folder);
-            let reason = "contains the results of several scenarios; only results of hbsim run can \
+            let reason = "contains the results of several scenarios or cases; only those of a single one can \
                 be compared";
             return Err(Error::invalid(format!("{folder} {reason}"))
                 .with_help(format!("to see them, use hbsim report {folder}")));

@@ -19,14 +19,16 @@ const CORE_COLUMNS: &str = "scenario,topology,nodes,interval_s,timeout_s,seed,re
     false_positives_per_run_low,false_positives_per_run_high,false_positives_per_node_day,\
     false_positives_per_node_day_low,false_positives_per_node_day_high,messages_sent,\
     messages_per_s,bytes_per_s,busiest_node_messages_per_s,busiest_node_bytes_per_s,finding,\
-    already_dead,unnoticed,false_positives_at_start,false_downtime_s,decided_by,wrong_opinions";
+    already_dead,unnoticed,false_positives_at_start,false_downtime_s,decided_by,wrong_opinions,\
+    main_cause";
 
 #[test]
 fn all_commands_have_the_core_columns_after_the_swept_keys_and_others_only_at_the_end() {
     for (command, keys, further) in [
         ("run first", "", ""),
         ("run gc-pauses", "", ""),
-        ("run split-brain", "", ""),
+        ("run split-brain --set sweep={}", "", ",split_brain_s"),
+        ("run split-brain", "case,", ",split_brain_s"),
         ("run first --set faults=[]", "", ""),
         ("run leader", "", ",leaderless_s,two_leaders_s"),
         ("compare first pull", "", ""),
@@ -195,7 +197,7 @@ fn out_with_the_name_of_a_csv_file_writes_only_that_and_replaces_it_only_on_requ
 #[test]
 fn a_row_names_the_problem_that_was_observed() {
     for (arguments, problem) in [
-        ("fencing", ""),
+        ("fencing --set sweep={}", ""),
         ("fencing --set actions={fail_over={after='1s'}}", "split brain"),
         ("cascade", "collapse"),
         ("kubernetes-liveness --nodes 5 --set cluster.startup=45s", "restart loop"),

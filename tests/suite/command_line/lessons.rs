@@ -53,6 +53,9 @@ fn a_key_of_the_cases_replaces_them_and_any_other_key_applies_to_all() {
         ("run split-brain --set quorum=2", 1),
         ("run split-brain --set sweep={}", 1),
         ("run split-brain --set timeout=5s", 2),
+        ("run split-brain --set topology=peers", 2),
+        ("run split-brain --set observers=2", 2),
+        ("run three-channels --nodes 12 --in rack", 1),
         ("sweep split-brain --sweep quorum=1,2,3", 3),
         ("sweep split-brain --sweep timeout=3s,4s,5s", 6),
     ] {
@@ -62,8 +65,8 @@ fn a_key_of_the_cases_replaces_them_and_any_other_key_applies_to_all() {
 
 #[test]
 fn a_command_for_one_scenario_takes_the_first_case_and_says_so() {
-    for command in ["why", "explain", "tune"] {
-        let output = hbsim(&[command, "split-brain"]);
+    for command in ["why", "explain", "tune", "show --resolved", "run --trace=-"] {
+        let output = hbsim(&Vec::from_iter(command.split(' ').chain(["split-brain"])));
         assert_eq!(output.code, Some(0), "{}", output.stderr);
         assert!((output.stdout + &output.stderr).contains("\"no quorum\""), "{command}");
     }
@@ -93,6 +96,7 @@ fn the_main_chart_follows_what_was_swept() {
         ("gc-pauses --sweep nodes=10,20", "false-positives"),
         ("gc-pauses --nodes 10 --sweep probation=0s,10s", "false-downtime"),
         ("split-brain --sweep quorum=1,3", "harm"),
+        ("paused-lease-holder --sweep faults.0.for=20s,40s", "harm"),
     ] {
         let [main, named] = [vec![], vec!["--chart", chart]].map(|choice| {
             let start = vec!["sweep", "--replications=4", "--report", utf8(&file)];
@@ -111,6 +115,9 @@ fn an_exercise_is_not_solved_by_making_it_easier() {
         ("1-packet-loss", "--set=loss=0", false),
         ("1-packet-loss", "--set=faults=[]", false),
         ("1-packet-loss", "--in=quiet", false),
+        ("1-packet-loss", "--set=notice=x", false),
+        ("1-packet-loss", "--set=sweep.cases.easy.loss=0", false),
+        ("1-packet-loss", "--set=duration=3600s", true),
         ("3-flapping", "--replications=3", false),
         ("1-packet-loss", "--set=misses=5", true),
         ("1-packet-loss", "--seed=7", true),
@@ -122,4 +129,10 @@ fn an_exercise_is_not_solved_by_making_it_easier() {
 
     let edited = hbsim(&["show", "1-packet-loss"]).stdout.replace("loss = 0.1", "loss = 0.0");
     assert!(hbsim_with_input(&edited, &["run", "-"]).stdout.contains(REFUSAL));
+}
+
+#[test]
+fn check_reads_all_cases() {
+    let text = hbsim(&["show", "split-brain"]).stdout + "loss = 7";
+    assert_eq!(hbsim_with_input(&text, &["check", "-"]).code, Some(2));
 }

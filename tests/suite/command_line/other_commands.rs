@@ -95,7 +95,7 @@ fn a_built_in_scenario_with_a_file_can_be_copied_and_changed() {
 
 #[test]
 fn list_contains_every_scenario_and_sweep() {
-    let list = hbsim_ok(&["list"]).stdout;
+    let list = hbsim_ok(&["list", "--all"]).stdout;
     let line_of = |name: &str| {
         let mut lines = list.lines().filter(|line| line.split_whitespace().next() == Some(name));
         lines.next().unwrap_or_else(|| panic!("{name} is missing in\n{list}"))
@@ -114,6 +114,8 @@ fn list_contains_every_scenario_and_sweep() {
         assert!(line_of(name).split_whitespace().count() > 3, "{name} has a description");
         let text = fs::read_to_string(project().join(format!("scenarios/{path}.toml")))
             .expect("the sweep");
+        let sweep = &text.parse::<toml::Table>().expect("it is TOML")["sweep"];
+        let has_only_cases = sweep.as_table().is_some_and(|table| table.keys().eq(["cases"]));
         assert_eq!(
             (hbsim_ok(&["show", name]).stdout, hbsim_ok(&["show", path]).stdout),
             (text.clone(), text)
@@ -122,7 +124,8 @@ fn list_contains_every_scenario_and_sweep() {
         // This plans all cells, but does not time them as `--dry-run` would.
         Session::new().answer(&Request::Describe { scenario, axes: Vec::new() }).expect(name);
         assert!(
-            hbsim(&["run", name]).stderr.contains(&format!("use hbsim sweep {name}")),
+            has_only_cases
+                || hbsim(&["run", name]).stderr.contains(&format!("use hbsim sweep {name}")),
             "{name}"
         );
     }

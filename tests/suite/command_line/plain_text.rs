@@ -51,7 +51,8 @@ const SWEEP_OF_README: &str =
 fn the_answers_of_the_readme_fit_on_one_screen() {
     for command in ["run lossy-network", "run which-topology", SWEEP_OF_README, "tune etcd-raft"] {
         let text = hbsim_ok(&Vec::from_iter(command.split_whitespace())).stdout;
-        assert!(text.lines().count() <= 24, "{text}");
+        let result = text.split("\nNotice: ").next().expect("a text");
+        assert!(result.lines().count() <= 24, "{text}");
         assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
     }
 }

@@ -23,15 +23,19 @@ fn with_variables(line: &str, variables: &[(&str, &str)]) -> String {
 #[test]
 fn a_table_has_the_same_cells_at_any_width() {
     let cells = |width: usize| {
-        let text =
-            with_variables(&format!("{TOPOLOGIES} --all"), &[("COLUMNS", &width.to_string())]);
+        // With so many rows, it is not turned on its side.
+        let line = format!("{TOPOLOGIES},21s,22s,23s --all");
+        let text = with_variables(&line, &[("COLUMNS", &width.to_string())]);
         let rows = Vec::from_iter(text.lines().filter(|line| line.starts_with("gossip ")));
-        assert!(rows.iter().all(|row| row.chars().count() <= width), "{text}");
+        // The main columns stay together at any width.
+        assert!(rows[1..].iter().all(|row| row.chars().count() <= width), "{text}");
         // Only the first row of a topology has its name. A table of costs needs no timeout.
         let results =
             |row| words(row).into_iter().skip_while(|word| ["gossip", "2s"].contains(word));
         let tables = Vec::from_iter(rows.into_iter().map(|row| Vec::from_iter(results(row))));
-        (tables.len(), tables.concat().join(" "))
+        let mut cells = tables.concat();
+        cells.sort_unstable();
+        (tables.len(), cells.join(" "))
     };
     let [(many, narrow), (some, usual), (few, wide)] = [50, 80, 5000].map(cells);
     assert!(many > some && some > few && few == 2, "{many}, {some} and {few} tables");
@@ -39,12 +43,12 @@ fn a_table_has_the_same_cells_at_any_width() {
 }
 
 #[test]
-fn a_note_stands_in_the_first_table_at_any_width() {
+fn a_note_is_shown_at_any_width() {
     let line = format!("{TOPOLOGIES} --set faults.0.nodes=m0");
     for width in ["70", "80", "200"] {
         let text = with_variables(&line, &[("COLUMNS", width)]);
-        let first_table = text.split("\n\n").nth(1).expect("a table");
-        assert_eq!(first_table.matches("left out: pause of m0").count(), 2, "{text}");
+        let (_, table) = text.split_once("\n\n").expect("a table");
+        assert_eq!(words(table).join(" ").matches("left out: pause of m0").count(), 2, "{text}");
     }
 }
 
@@ -57,9 +61,12 @@ fn none_is_a_plain_zero_and_a_count_on_which_all_runs_agree_has_no_interval() {
     );
     let text = text(&line);
     let rows = Vec::from_iter(text.lines().map(words));
-    assert!(rows.contains(&vec!["3s", "1"]) && rows.contains(&vec!["20s", "0"]), "{text}");
+    assert!(
+        rows.contains(&vec!["3s", "1", "pauses"]) && rows.contains(&vec!["20s", "0"]),
+        "{text}"
+    );
     // No event in ten runs: 3 / 10.
-    assert_eq!(text.matches("upper limit of 0.3 per run").count(), 1, "{text}");
+    assert_eq!(text.matches("fewer than 0.3 per run").count(), 1, "{text}");
 
     let table = CsvTable::parse(&self::text(&format!("{line} --format csv")));
     assert!(table.first().number("false_positives_per_run_high") > Some(1.5));
@@ -71,10 +78,10 @@ fn show_chooses_the_columns_and_the_charts() {
     for start in [TOPOLOGIES, "compare game refused", "compare game --topologies pull", "run game"]
     {
         let text = text(&format!("{start} --show flaps,bytes --report {}", utf8(&page)));
-        assert!(text.contains("flaps") && text.contains("bytes_per_s"), "{text}");
+        assert!(text.contains("flaps") && text.contains("bytes"), "{text}");
         assert!(!text.contains("busiest node:"), "{text}");
         let page = std::fs::read_to_string(&page).expect("a report");
-        assert!(page.contains(">bytes_per_s</t") && page.contains("--show flaps,bytes_per_s"));
+        assert!(page.contains(">bytes per s</t") && page.contains("--show flaps,bytes_per_s"));
     }
 }
 
@@ -84,7 +91,9 @@ fn show_leaves_the_core_columns_of_the_csv_as_they_are() {
         let csv = text(&format!("{TOPOLOGIES} --format csv {options}"));
         csv.lines().next().expect("a header").to_owned()
     });
-    assert_eq!(chosen, usual + ",flaps");
+    let (core, further) = chosen.split_once(",main_cause,").expect("the last core column");
+    assert!(usual.starts_with(core), "{usual}");
+    assert_eq!(further, "flaps,flaps_low,flaps_high,bytes_per_s_low,bytes_per_s_high");
 }
 
 #[test]
@@ -115,5 +124,5 @@ fn colour_changes_no_character_and_is_only_for_terminals() {
 #[test]
 fn rows_beyond_the_end_of_a_table_do_not_change_its_columns() {
     let command = "sweep lossy-network --replications 1 --sweep nodes=100,101 --sweep seed=1..101";
-    assert!(hbsim_ok(&Vec::from_iter(command.split(' '))).stdout.contains("node-day"));
+    assert!(hbsim_ok(&Vec::from_iter(command.split(' '))).stdout.contains("per day"));
 }

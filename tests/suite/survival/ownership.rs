@@ -148,9 +148,7 @@ fn a_failed_write_leaves_no_part_of_a_file() {
     let folder = TestFolder::with_scenario("ownership-failed-write", SINGLE);
     folder.hbsim_ok("run small.toml --report page.html");
     let before = files_in(&folder.0);
-    for command in
-        ["new a.toml", "show etcd-raft --report a.toml", "run small.toml --report page.html"]
-    {
+    for command in ["new a.toml", "show etcd-raft -o a.toml", "run small.toml --report page.html"] {
         assert_eq!(
             folder.shell(&format!("ulimit -f 1; hbsim {command}")).code,
             Some(3),

@@ -13,7 +13,7 @@ use hbsim_base::config::{Document, TableEntry, Value, ValueKind, closest_match, 
 use hbsim_base::error::{Diagnostics, Error, SourceLocation, printable};
 
 use super::{Setting, SweepAxis};
-use crate::scenario::{full_path, is_within};
+use crate::scenario::{full_path, has_only_cases, is_within};
 
 /// A name and its settings.
 #[derive(Clone, Debug)]
@@ -27,14 +27,6 @@ pub(super) struct NamedCase {
 /// Help for invalid cases.
 const EXAMPLE: &str =
     "write [sweep.cases.NAME] and below it the values of the case: \"network.loss\" = 0.1";
-
-/// Whether `[sweep]` has named cases and nothing else. Such a file can also stand for one scenario.
-pub fn has_only_cases(document: &Document) -> bool {
-    let Some(Value { kind: ValueKind::Table(entries), .. }) = document.at("sweep") else {
-        return false;
-    };
-    entries.len() == 1 && entries.contains_key("cases")
-}
 
 /// Turns a file that has only cases into its first case, and notes that.
 pub fn take_first_case(document: &mut Document) -> Result<(), Error> {
