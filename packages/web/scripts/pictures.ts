@@ -86,7 +86,7 @@ function hbsim(command: string) {
   execFileSync("cargo", ["run", ...options, "--", ...command.split(/\s+/)], { cwd: frames });
 }
 
-hbsim("run split-brain --report report.html");
+hbsim("run split-brain --set sweep={} --report report.html");
 for (const colorScheme of ["light", "dark"] as const) {
   const sheet = await browser.newPage({ viewport: REPORT_VIEWPORT, colorScheme });
   await sheet.goto(pathToFileURL(join(frames, "report.html")).href);

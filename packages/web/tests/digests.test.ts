@@ -27,7 +27,7 @@ const CASES: Record<string, Record<string, Case>> = {
   TopologyConfig: {
     centralized: ["bad-hour"],
     pull: ["cascade"],
-    peers: ["split-brain"],
+    peers: ["split-brain", "topology.quorum=1"],
     pairs: ["bfd"],
     gossip: ["gossip"],
     swim: ["swim-lifeguard"],

@@ -12,7 +12,7 @@ import { expectAfterSearch } from "./waits";
 /** Each command, with the view of its usual scan. */
 const COMMANDS: Record<string, ViewName> = {
   "run first": "light",
-  "run split-brain": "dark",
+  "run split-brain --set quorum=1": "dark",
   "run gossip": "phone",
   "run isolated-leader": "phone-dark",
   "run bad-hour": "light",
