@@ -56,10 +56,17 @@ pub(crate) fn worst_dead_node(
 
         let results = simulate(with_dead_node, workers)?;
         let crashes = results.total(Metric::Crashes);
-        if crashes > 0.0 {
-            let undetected = results.total(Metric::Undetected) / crashes;
-            dead_nodes.push(DeadNode { node, role: role.noun().to_owned(), undetected });
-        }
+        let undetected = if crashes > 0.0 {
+            results.total(Metric::Undetected) / crashes
+        } else if results.total(Metric::Leaderless) > 0.0 {
+            // Without this node nobody leads, so there is no leader to crash, nor to replace one.
+            1.0
+        } else {
+            continue;
+        };
+        let is_store = role == NodeRole::Monitor && scenario.topology.kind() == "lease";
+        let role = if is_store { "store" } else { role.noun() };
+        dead_nodes.push(DeadNode { node, role: role.to_owned(), undetected });
     }
     Ok(dead_nodes.into_iter().max_by(|one, other| one.undetected.total_cmp(&other.undetected)))
 }

@@ -111,7 +111,8 @@ impl TopologiesReport<'_> {
             sentences.push("A crash was added to each run.".to_owned());
         }
 
-        if summaries.iter().all(|one| one.estimates.total(Metric::WrongOpinions) == 0.0) {
+        let never_occurs = |metric| summaries.iter().all(|one| one.estimates.total(metric) == 0.0);
+        if never_occurs(Metric::WrongOpinions) && never_occurs(Metric::FalsePositives) {
             let needs_faults = "None makes a mistake. To tell them apart, add longer pauses or \
                 partitions, or more packet loss.";
             sentences.push(needs_faults.to_owned());

@@ -215,7 +215,14 @@ fn has_crashes(scenario: &Scenario) -> bool {
     let cluster = scenario.cluster();
     let crashes =
         scenario.faults.iter().filter(|fault| fault.stops_nodes() && !fault.changes_members());
-    crashes.map(|fault| fault.implementation()).any(|crash| {
+    let begins_in_warmup = |fault: &FaultConfig| {
+        fault.failure_timing().is_some_and(|timing| {
+            let mut periods = timing.planned_periods().peekable();
+            periods.peek().is_some() && periods.all(|period| period.start < scenario.warmup)
+        })
+    };
+    let measured = crashes.filter(|fault| !begins_in_warmup(fault));
+    measured.map(|fault| fault.implementation()).any(|crash| {
         !crash.affects_observers(&cluster)
             && crash.expected_events(&cluster, scenario.duration) >= 1.0
     })
