@@ -80,12 +80,49 @@ impl ExpectationResult {
     }
 }
 
+impl Summary {
+    pub(crate) fn meets_goals(&self) -> bool {
+        self.goals.iter().all(|goal| goal.grade == Grade::Met)
+    }
+}
+
+/// How long crashes have lasted without some observers noticing them, in seconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(super) struct UnnoticedCrashes {
+    /// The longest of all, even if no detection was due yet.
+    longest: f64,
+    /// The longest after which the node came back.
+    longest_ended: f64,
+    /// For comparison, the slowest detection by the same observers.
+    slowest_detection: f64,
+}
+
+impl UnnoticedCrashes {
+    pub(super) fn of(observers: DetectedBy, records: &[RunRecord]) -> UnnoticedCrashes {
+        let mut found = UnnoticedCrashes::default();
+        for RunRecord { outcome, .. } in records {
+            for crash in outcome.crashes.iter().filter(|crash| !crash.already_declared) {
+                if let Some(time) = crash.detection(observers.detection_time(crash)) {
+                    found.slowest_detection = found.slowest_detection.max(time.seconds());
+                    continue;
+                }
+                let length = crash.length(outcome.end).seconds();
+                found.longest = found.longest.max(length);
+                if crash.restarted.is_some() {
+                    found.longest_ended = found.longest_ended.max(length);
+                }
+            }
+        }
+        found
+    }
+}
+
 /// Checks an expectation against the results.
 pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
     let metric = expectation.metric;
     let format = match metric {
         // Four digits would round five nines to 1.
-        Metric::Availability => precise_number,
+        Metric::Availability | Metric::QueryAccuracy => precise_number,
         _ if metric.is_duration() => format_seconds,
         _ => format_number,
     };
@@ -129,13 +166,13 @@ fn grade_estimate(
     let above = expectation.above.map(|limit| limit.as_number());
 
     // Undetected crashes make a detection time infinite.
-    if let MetricFormula::DetectionTime(observers, _) = metric.formula()
+    if let MetricFormula::DetectionTime(observers, statistic) = metric.formula()
         && let Some(limit) = below
         && value.is_infinite()
     {
         if let [Finding::Undetected(crashes)] = summary.findings[..]
             && crashes.are_pending
-            && summary.longest_without_verdict.seconds() < limit
+            && summary.unnoticed[observers as usize].longest < limit
         {
             let note = "the runs end sooner after a crash than the limit: use a longer duration";
             return (Grade::NotShown, note.to_owned());
@@ -144,7 +181,11 @@ fn grade_estimate(
             DetectedBy::Authority => undetected_text(&summary.estimates),
             _ => "these observers never detected some of the crashes".to_owned(),
         };
-        return (Grade::Missed, note);
+        // A quantile allows some undetected crashes, and these runs may have more by chance.
+        let could_be_met = matches!(statistic, Statistic::Quantile(level) if level < 1.0)
+            && interval.is_some_and(|interval| interval.low < limit)
+            && why_missed_despite_value(expectation, summary).is_none();
+        return (if could_be_met { Grade::NotShown } else { Grade::Missed }, note);
     }
 
     if let Some(note) = why_missed_despite_value(expectation, summary) {
@@ -199,10 +240,10 @@ fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
         && summary.estimates.total(Metric::Detected) == 0.0
     {
         "there is nothing to measure, because each node was marked down before it crashed"
-    } else if is_detection_time(metric) && summary.estimates.total(Metric::Unnoticed) > 0.0 {
-        "there is nothing to measure, because each node was back before it was noticed"
     } else if is_detection_time(metric) && summary.estimates.total(Metric::Pending) > 0.0 {
         "the runs end sooner after a crash than the limit: use a longer duration"
+    } else if is_detection_time(metric) && summary.estimates.total(Metric::Unnoticed) > 0.0 {
+        "there is nothing to measure, because each node was back before it was noticed"
     } else if is_by_cause && summary.estimate(Metric::FalsePositivesLatency).is_none() {
         // Every built-in topology counts the cause "latency", so this is the user's own protocol.
         "hbsim knows no causes in a protocol of your own: set a goal for false_positives_per_run"
@@ -240,12 +281,16 @@ fn why_missed_by_stuck_nodes(expectation: &Expectation, summary: &Summary) -> Op
 fn why_missed_by_unnoticed_crash(expectation: &Expectation, summary: &Summary) -> Option<String> {
     let is_about_detection = is_detection_time(expectation.metric)
         || [Metric::DetectedMean, Metric::DetectedMax].contains(&expectation.metric);
+    let observers = match expectation.metric.formula() {
+        MetricFormula::DetectionTime(observers, _) => observers,
+        _ => DetectedBy::Authority,
+    };
+    let unnoticed = summary.unnoticed[observers as usize];
     // The end of a run may cut off one of the slower detections, which a mean or a quantile allows.
-    let longest = match summary.estimates.value(Metric::DetectedMax) {
-        Some(slowest) if summary.longest_without_verdict.seconds() <= slowest => {
-            summary.estimates.value(Metric::UnnoticedMax)?
-        }
-        _ => summary.longest_without_verdict.seconds(),
+    let longest = if unnoticed.longest <= unnoticed.slowest_detection {
+        unnoticed.longest_ended
+    } else {
+        unnoticed.longest
     };
     let limit = expectation.below?.as_number();
     (is_about_detection && longest > limit)
@@ -343,7 +388,7 @@ pub(crate) fn add_goals(
         return;
     }
 
-    let are_all_met = results.iter().all(|result| result.grade == Grade::Met);
+    let are_all_met = summary.meets_goals();
     report.missed_goal = !are_all_met || !forbidden_changes.is_empty();
     let mut sentence = grade_sentence(results);
     if !forbidden_changes.is_empty() {

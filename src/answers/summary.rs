@@ -7,9 +7,9 @@
 use std::sync::LazyLock;
 
 use hbsim_base::statistics::{Bursts, ENOUGH_RUNS, Estimate};
-use hbsim_base::units::{Span, exact_seconds, precise_number};
+use hbsim_base::units::{exact_seconds, precise_number};
 use hbsim_report::{DataColumn, DataTable, Presence, Remark};
-use hbsim_sim::results::{Digest, Estimates, Metric, RunRecord};
+use hbsim_sim::results::{DetectedBy, Digest, Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::{Affected, Omission, Scenario};
 
 use self::ResultColumn::{
@@ -18,7 +18,7 @@ use self::ResultColumn::{
 };
 use super::basis::Basis;
 use super::causes::{CAUSES, FAILURE_CAUSES, NamedCause, main_causes};
-use super::expectations::{ExpectationResult, Grade, check_expectation};
+use super::expectations::{ExpectationResult, Grade, UnnoticedCrashes, check_expectation};
 use super::findings::{Finding, IMPOSSIBLE};
 use super::harms::notable_harms;
 use super::rare_faults::{RareFault, too_short_sentence};
@@ -37,8 +37,8 @@ pub struct Summary {
     /// The metrics that count the same number of events in every run. It is empty if there are so
     /// few runs that this could be chance, or if the runs only follow a sample of the nodes.
     pub(super) constant_counts: Vec<Metric>,
-    /// The longest time for which a crash has lasted without a verdict, even if none was due yet.
-    pub(super) longest_without_verdict: Span,
+    /// The crashes that each of [`DetectedBy::ALL`] has not noticed.
+    pub(super) unnoticed: [UnnoticedCrashes; DetectedBy::ALL.len()],
     /// What the runs show of each goal of the scenario.
     pub(super) goals: Vec<ExpectationResult>,
     /// The faults for which the runs are too short.
@@ -90,15 +90,8 @@ impl Summary {
                 && metric.formula().counts_the_same_in(records)
         };
 
-        let mut longest_without_verdict = Span::ZERO;
-        for RunRecord { outcome, .. } in records {
-            for crash in outcome.crashes.iter().filter(|crash| crash.declared.is_none()) {
-                longest_without_verdict = longest_without_verdict.max(crash.length(outcome.end));
-            }
-        }
-
         let summary = Summary {
-            longest_without_verdict,
+            unnoticed: DetectedBy::ALL.map(|observers| UnnoticedCrashes::of(observers, records)),
             constant_counts: Metric::ALL.iter().copied().filter(is_constant).collect(),
             basis: Basis::of(scenario),
             preset_omissions: scenario.omissions(has_restart_loop),

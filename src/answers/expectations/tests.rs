@@ -93,7 +93,7 @@ fn expectation(metric: &str, bound: &str) -> Expectation {
 fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult {
     let summary = Summary {
         harms: Vec::new(),
-        longest_without_verdict: Span::ZERO,
+        unnoticed: DetectedBy::ALL.map(|observers| UnnoticedCrashes::of(observers, records)),
         rare_faults: Vec::new(),
         setting: Default::default(),
         findings: Vec::new(),
