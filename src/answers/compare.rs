@@ -10,11 +10,13 @@ use hbsim_base::units::{counted, format_number, percent, round_with};
 use hbsim_report::{Block, Remark, Report, ReportTable, Section};
 use hbsim_sim::cell::CellResult;
 use hbsim_sim::results::{Digest, Estimates, Metric, MetricFormula, RunRecord};
+use hbsim_sim::scenario::Scenario;
 
+use super::Summary;
 use super::alternatives::{Alternative, Alternatives, Key};
+use super::conditions::{caveats_of, caveats_section, own_conditions_notes};
 use super::setup::list_text;
 use super::uncertainty::NOTABLE_SHARE;
-use super::{Summary, caveats, conditions_notes};
 
 /// With more scenarios, a table of their differences is easier to read than sentences.
 const MAX_SCENARIOS_IN_SENTENCES: usize = 4;
@@ -103,8 +105,11 @@ pub(crate) fn comparison_report(
         report.overview.insert(0, Block::Table(table_of_differences(results, &aspects)));
     }
 
-    report.details.push(caveats(&first.scenario, vec![crashes_remark.text.clone()]));
-    report.overview.extend(conditions_notes(&first.scenario));
+    let mut caveats = vec![crashes_remark.text.clone()];
+    caveats.extend(notes_of_all(results, caveats_of));
+    report.details.push(caveats_section(&caveats));
+    let on_conditions = notes_of_all(results, own_conditions_notes);
+    report.overview.extend(on_conditions.into_iter().map(Block::Paragraph));
     report.details.push(Section::new("Digests", [Block::Facts(digests)]));
     report.remarks.insert(0, crashes_remark);
     Report {
@@ -115,10 +120,30 @@ pub(crate) fn comparison_report(
     }
 }
 
-/// The share of the crashes that were detected.
+/// The share of the crashes that were detected, without those of nodes already marked down.
 fn detected_share(result: &CellResult) -> f64 {
     let estimates = Estimates::of(&result.records);
-    estimates.total(Metric::Detected) / estimates.total(Metric::Crashes)
+    let to_detect = estimates.total(Metric::Crashes) - estimates.total(Metric::AlreadyDead);
+    estimates.total(Metric::Detected) / to_detect
+}
+
+/// Each note once. One that does not hold for all scenarios begins with the names of its own.
+fn notes_of_all(results: &[CellResult], notes_of: fn(&Scenario) -> Vec<String>) -> Vec<String> {
+    let mut notes: Vec<(String, Vec<String>)> = Vec::new();
+    for CellResult { scenario, .. } in results {
+        for note in notes_of(scenario) {
+            match notes.iter_mut().find(|(known, _)| *known == note) {
+                Some((_, names)) => names.push(scenario.name.clone()),
+                None => notes.push((note, vec![scenario.name.clone()])),
+            }
+        }
+    }
+    let mut texts = Vec::new();
+    for (note, names) in notes {
+        let is_shared = names.len() >= results.len();
+        texts.push(if is_shared { note } else { format!("For {}: {note}", list_text(&names)) });
+    }
+    texts
 }
 
 /// What is compared: false positives, and detection times and failed requests if there are any.

@@ -8,18 +8,35 @@ use hbsim_sim::scenario::{Conditions, Scenario};
 
 /// What the user's logs contain, and what they cannot show.
 pub(crate) fn conditions_notes(scenario: &Scenario) -> impl Iterator<Item = Block> {
-    let notes = if has_built_in_conditions(scenario) { &[] } else { scenario.conditions_notes() };
-    notes.iter().cloned().map(Block::Paragraph)
+    own_conditions_notes(scenario).into_iter().map(Block::Paragraph)
+}
+
+pub(super) fn own_conditions_notes(scenario: &Scenario) -> Vec<String> {
+    if has_built_in_conditions(scenario) {
+        Vec::new()
+    } else {
+        scenario.conditions_notes().to_vec()
+    }
 }
 
 /// The caveats that hold for many results, and so only come with `--all`: `sentences`, and the
 /// notes of the preset and of built-in conditions.
 pub(crate) fn caveats(scenario: &Scenario, mut sentences: Vec<String>) -> Section {
-    sentences
-        .extend(scenario.notes_on_omissions().map(|note| format!("In the real system, {note}.")));
+    sentences.extend(caveats_of(scenario));
+    caveats_section(&sentences)
+}
+
+pub(super) fn caveats_of(scenario: &Scenario) -> Vec<String> {
+    let mut sentences = Vec::from_iter(
+        scenario.notes_on_omissions().map(|note| format!("In the real system, {note}.")),
+    );
     if has_built_in_conditions(scenario) {
         sentences.extend_from_slice(scenario.conditions_notes());
     }
+    sentences
+}
+
+pub(super) fn caveats_section(sentences: &[String]) -> Section {
     let note = (!sentences.is_empty()).then(|| Block::Note(sentences.join(" ")));
     Section::new("Limits of this result", note)
 }
