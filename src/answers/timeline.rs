@@ -152,13 +152,17 @@ impl<'a> Timeline<'a> {
         let window = self.around(partition);
         let mut lanes = self.lanes(window);
         for lane in &mut lanes {
-            let is_cut_off =
-                lane.states.iter().any(|state| state.condition == NodeCondition::Partitioned);
+            let is_cut_off = lane.states.iter().any(|state| {
+                state.condition == NodeCondition::Partitioned
+                    && state.from < partition.until
+                    && state.until > partition.from
+            });
             lane.group =
                 if is_cut_off { "the side that is cut off" } else { "the main side" }.to_owned();
         }
         lanes.sort_by(|one, other| one.group.cmp(&other.group));
-        let title = self.verdicts_title(partition);
+        // A verdict can also come shortly after the partition has ended.
+        let title = self.verdicts_title(TimeRange { from: partition.from, until: window.until });
         Some(self.chart("partition", title, lanes, window, partition.from))
     }
 
@@ -167,7 +171,7 @@ impl<'a> Timeline<'a> {
         // Nodes that the same observers declare dead share a clause of the title.
         let mut nodes_by_observers: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
         for node in &self.nodes {
-            let verdicts = self.verdicts(*node, period);
+            let verdicts = self.verdicts(*node, period).filter(|one| one.from >= period.from);
             let observers = BTreeSet::from_iter(verdicts.map(|one| one.observer));
             if !observers.is_empty() {
                 nodes_by_observers
@@ -178,6 +182,9 @@ impl<'a> Timeline<'a> {
         }
 
         if nodes_by_observers.is_empty() {
+            if self.nodes.iter().any(|node| self.verdicts(*node, period).next().is_some()) {
+                return "No further node is declared dead".to_owned();
+            }
             return "None of these nodes is declared dead".to_owned();
         }
         // A title only has room for two clauses.
@@ -231,6 +238,16 @@ impl<'a> Timeline<'a> {
         let old_term =
             terms.iter().rfind(|term| term.node == leader && term.from < new_term.from)?;
 
+        // A leader can be degraded for a long time, until another fault ends its term.
+        let causes = self.faults_after_warmup().filter(|other| {
+            other.node == leader && (other.from..other.until).contains(&new_term.from)
+        });
+        let fault = match fault.condition {
+            NodeCondition::Degraded => causes
+                .max_by_key(|cause| (cause.condition != NodeCondition::Degraded, cause.from))?,
+            _ => fault,
+        };
+
         let fault_start = fault.from.seconds();
         let old_end = old_term.until.seconds();
         let new_start = new_term.from.seconds();
@@ -238,6 +255,7 @@ impl<'a> Timeline<'a> {
         let old = self.scenario.node_name(old_term.node);
         let new = self.scenario.node_name(new_term.node);
         let happens = match fault.condition {
+            NodeCondition::Crashed if fault.is_hang() => "hangs".to_owned(),
             NodeCondition::Crashed => "crashes".to_owned(),
             other => format!("is {}", other.name()),
         };
@@ -245,7 +263,8 @@ impl<'a> Timeline<'a> {
             "{new} takes over {} after {old} {happens}",
             short_duration(new_start - fault_start)
         );
-        if old_end > new_start {
+        // A hung leader keeps its role, but does no work.
+        if old_end > new_start && !fault.is_hang() {
             title +=
                 &format!(", but {old} leads for another {}", short_duration(old_end - new_start));
         }

@@ -152,6 +152,9 @@ fn lane_symbol(lane: &Lane, TimeRange { from, until }: TimeRange) -> (char, &'st
         NodeCondition::Leader if conditions.contains(&NodeCondition::Partitioned) => {
             return ('!', "partitioned leader");
         }
+        NodeCondition::Leader if conditions.contains(&NodeCondition::Paused) => {
+            return ('P', "paused leader");
+        }
         NodeCondition::Leader => 'L',
     };
     (symbol, condition.name())

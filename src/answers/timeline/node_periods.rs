@@ -49,6 +49,15 @@ pub(crate) struct NodeState {
     by_action: bool,
 }
 
+const HANG_NOTE: &str = "the application hangs, but the process runs";
+
+impl NodeState {
+    /// Whether the node hangs, which a lane draws like a crash.
+    pub(crate) fn is_hang(&self) -> bool {
+        self.note == HANG_NOTE
+    }
+}
+
 /// A period in which an observer suspected a node, or considered it dead.
 struct Distrust {
     observer: String,
@@ -256,7 +265,7 @@ fn describe(fault: &ActiveFault) -> (NodeCondition, String) {
         FaultEffect::NotJoined => (Away, "the node has not joined yet"),
         FaultEffect::Starting => (Away, "the application is starting"),
         FaultEffect::Crash { .. } => (Crashed, "the process is gone"),
-        FaultEffect::Hang => (Crashed, "the application hangs, but the process runs"),
+        FaultEffect::Hang => (Crashed, HANG_NOTE),
         FaultEffect::Pause(pause) => match pause.scope {
             PauseScope::Process => (Paused, "the process is paused"),
             PauseScope::Io => (Paused, "input and output are blocked, but timers go on"),

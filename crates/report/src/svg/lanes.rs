@@ -64,7 +64,7 @@ impl Look {
         match condition {
             NodeCondition::Crashed => bar(Fill::solid(Colour("crashed"))),
             NodeCondition::Away => Look {
-                name: "away as planned",
+                name: "away or starting",
                 ..bar(Fill::patterned(Colour("colour-6"), HORIZONTAL))
             },
             NodeCondition::Paused => bar(Fill::patterned(Colour("colour-3"), VERTICAL)),
