@@ -155,9 +155,11 @@ impl RunReport<'_> {
         }
     }
 
-    /// Whether there were crashes, but not a single wrong opinion.
+    /// Whether there were crashes, but not a single wrong opinion or false positive.
     fn only_crashes_matter(&self) -> bool {
-        self.total(Metric::Crashes) > 0.0 && self.total(Metric::WrongOpinions) == 0.0
+        self.total(Metric::Crashes) > 0.0
+            && self.total(Metric::WrongOpinions) == 0.0
+            && self.total(Metric::FalsePositives) == 0.0
     }
 
     /// The mean of a count or a sum over the runs.

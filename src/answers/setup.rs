@@ -172,7 +172,10 @@ fn rule_text(scenario: &Scenario) -> String {
         DetectionModel::Observers { quorum, .. } if quorum > 1 => {
             format!(" if {quorum} observers agree")
         }
-        _ => by_majority.to_owned(),
+        _ => match scenario.topology_properties().needed_to_decide.of_role {
+            Some((quorum @ 2.., NodeRole::Global)) => format!(" if {quorum} global monitors agree"),
+            _ => by_majority.to_owned(),
+        },
     };
 
     detector_text(scenario, "A node", &agreement)

@@ -169,10 +169,10 @@ pub(super) fn cost_of_cells(
         total_seconds = total_seconds.max(one_run);
     }
     let totals = Block::Lines(format!(
-        "{} cells in {} groups with shared simulations, up to {} of memory\n\
+        "{} in {} with shared simulations, up to {} of memory\n\
          estimated time in all, on {}: {}",
-        format_number(f64::from(plan.cells())),
-        format_number(f64::from(plan.groups())),
+        counted(f64::from(plan.cells()), "cell"),
+        counted(f64::from(plan.groups()), "group"),
         format_bytes(memory * threads),
         counted(threads, "thread"),
         time_text(total_seconds),

@@ -158,8 +158,10 @@ fn scenarios_section(name: &str) -> Result<Option<Section>, Error> {
 fn key_sections(keys: &[&DeclaredKey]) -> Vec<Section> {
     let mut groups: Vec<Vec<&DeclaredKey>> = Vec::new();
     for key in keys {
-        let means_the_same =
-            |group: &&mut Vec<&DeclaredKey>| group[0].declaration.about == key.declaration.about;
+        let means_the_same = |group: &&mut Vec<&DeclaredKey>| {
+            let known = &group[0].declaration;
+            known.about == key.declaration.about && known.default == key.declaration.default
+        };
         match groups.iter_mut().find(means_the_same) {
             Some(group) => group.push(key),
             None => groups.push(vec![key]),

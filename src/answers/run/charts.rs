@@ -119,10 +119,10 @@ pub(super) fn detection_curves(report: &RunReport<'_>) -> Option<Chart> {
     if let [only] = &mut curves[..] {
         only.name = "detected".to_owned();
     }
-    let x = time_axis(if noun == "crash" {
-        "time since the crash"
-    } else {
-        "time since the hang began"
+    let x = time_axis(match noun {
+        "crash" => "time since the crash",
+        "hung node" => "time since the hang began",
+        _ => "time since the failure",
     });
     let y = share_axis(format!("share of {failures} detected"));
     Some(Chart::new(

@@ -101,11 +101,11 @@ fn false_positive_fact(report: &RunReport<'_>) -> String {
     };
 
     let mut text = match per_run.interval {
-        // `estimate_for_display` leaves out the interval if all runs have the same count.
-        None => format!("{} in every run", format_number(per_run.value)),
-        Some(_) if report.records.len() == 1 => {
+        _ if report.records.len() == 1 => {
             format!("{} in 1 run", format_estimate(per_run, format_number))
         }
+        // `estimate_for_display` leaves out the interval if all runs have the same count.
+        None => format!("{} in every run", format_number(per_run.value)),
         Some(_) => format!("{} per run", format_estimate(per_run, short_number)),
     };
 

@@ -322,7 +322,9 @@ pub(super) fn fault_text(
         FaultEffect::Degradation(degradation) if starts => {
             format!("the links {link} {}", degradation_text(degradation))
         }
-        FaultEffect::Degradation(_) => format!("the links {link} are normal again"),
+        FaultEffect::Degradation(degradation) => {
+            format!("the links {link} no longer {}", degradation_text(degradation))
+        }
     }
 }
 
