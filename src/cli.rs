@@ -90,7 +90,7 @@ enum Command {
     /// Review your timeouts, and recommend others if they miss a goal
     Tune(Box<tune::TuneArguments>),
     /// Simulate several scenarios side by side
-    #[command(after_help = "Goals in [[expect]] are ignored.")]
+    #[command(after_help = "Goals in [[expect]] do not change the exit code.")]
     Compare(compare::CompareArguments),
     /// Open the playground (first build its page with packages/web/build)
     Play(Box<play::PlayArguments>),

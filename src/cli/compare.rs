@@ -35,7 +35,8 @@ pub(super) struct CompareArguments {
 pub(super) fn compare(arguments: &CompareArguments, session: &Session) -> Result<Status, Error> {
     let CompareArguments { scenarios, topologies, dry_run, overrides, options } = arguments;
     let Some(topologies) = topologies.clone() else {
-        return side_by_side(scenarios, overrides, options, *dry_run, session);
+        let purpose = if *dry_run { Purpose::DryRun } else { Purpose::Compare };
+        return side_by_side(scenarios, overrides, options, purpose, session);
     };
 
     let [source] = &scenarios[..] else {
@@ -48,12 +49,21 @@ pub(super) fn compare(arguments: &CompareArguments, session: &Session) -> Result
     if *dry_run { options.dry_run(&job, session) } else { options.execute(&job, session) }
 }
 
+/// Why scenarios are put side by side.
+#[derive(Clone, Copy)]
+pub(super) enum Purpose {
+    Compare,
+    DryRun,
+    /// Each scenario must also meet its goals.
+    Run,
+}
+
 /// Compares the scenarios that `sources` name. `hbsim run` with several scenarios does the same.
 pub(super) fn side_by_side(
     sources: &[String],
     overrides: &Overrides,
     options: &ExperimentOptions,
-    is_dry_run: bool,
+    purpose: Purpose,
     session: &Session,
 ) -> Result<Status, Error> {
     if sources.iter().filter(|name| *name == "-").count() > 1 {
@@ -68,7 +78,8 @@ pub(super) fn side_by_side(
     let mut stored = Vec::new();
     let mut result_folders = Vec::new();
     for source in sources {
-        if ResultsFolder::contains_results(Path::new(source)) {
+        // As in other commands, `game` is the built-in scenario, and `./game` the folder.
+        if built_in::find(source).is_none() && ResultsFolder::contains_results(Path::new(source)) {
             reject_changes_of_results(overrides, source)?;
             let results = StoredResults::open(Path::new(source), session)?;
             let position = scenarios.len() as u32;
@@ -82,9 +93,11 @@ pub(super) fn side_by_side(
         }
     }
 
-    let job = Job::prepare(Request::Compare { scenarios, sources: sources.to_vec() }, session)?;
-    if is_dry_run {
-        return options.dry_run(&job, session);
+    let mut job = Job::prepare(Request::Compare { scenarios, sources: sources.to_vec() }, session)?;
+    match purpose {
+        Purpose::Compare => {}
+        Purpose::DryRun => return options.dry_run(&job, session),
+        Purpose::Run => job.require_goals(),
     }
     options.execute_with(&job, session, result_folders, |workspace| {
         for (position, results) in &mut stored {

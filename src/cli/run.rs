@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use hbsim_base::error::Error;
 
-use super::compare::side_by_side;
+use super::compare::{Purpose, side_by_side};
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::Status;
@@ -38,8 +38,7 @@ pub(super) fn run(arguments: &RunArguments, session: &Session) -> Result<Status,
     if !arguments.more.is_empty() {
         let ScenarioArguments { scenario, overrides } = &arguments.scenario;
         let sources = [std::slice::from_ref(scenario), &arguments.more].concat();
-        let is_dry_run = false;
-        return side_by_side(&sources, overrides, &arguments.options, is_dry_run, session);
+        return side_by_side(&sources, overrides, &arguments.options, Purpose::Run, session);
     }
 
     let scenario = arguments.scenario.read()?;

@@ -13,6 +13,8 @@ pub(super) struct CompareCommand {
     /// Where possible, a scenario is called by the name of its file, because
     /// `after.toml` is easier to recognise in a sentence than `after`.
     names_in_sentences: Vec<String>,
+    /// Whether a scenario that misses a goal makes the command fail.
+    pub(super) requires_goals: bool,
 }
 
 impl CompareCommand {
@@ -43,7 +45,7 @@ impl CompareCommand {
             let file = format!("{name}.toml");
             names_in_sentences.push(if input.name.ends_with(&file) { file } else { name.clone() });
         }
-        Ok(CompareCommand { scenarios, names_in_sentences })
+        Ok(CompareCommand { scenarios, names_in_sentences, requires_goals: false })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -73,7 +75,7 @@ impl CompareCommand {
             }
         }
 
-        let report = comparison_report(&results, &names, &workspace.shown_metrics);
+        let mut report = comparison_report(&results, &names, &workspace.shown_metrics);
         // No swept keys begin the rows, so each result has an empty list of them.
         workspace.write_tables(
             &report.data,
@@ -83,8 +85,10 @@ impl CompareCommand {
         if let Some(folder) = &workspace.folder {
             write_compared_scenarios(folder, &self.scenarios)?;
         }
-        let digests: Vec<String> =
-            results.iter().map(|one| Summary::of(&one.scenario, &one.records).digest()).collect();
+        let summaries =
+            Vec::from_iter(results.iter().map(|one| Summary::of(&one.scenario, &one.records)));
+        report.missed_goal = self.requires_goals && !summaries.iter().all(Summary::meets_goals);
+        let digests = Vec::from_iter(summaries.iter().map(Summary::digest));
         workspace.add_to_manifest("digests", digests);
         Ok(report)
     }

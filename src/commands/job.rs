@@ -75,10 +75,17 @@ impl Job {
             Request::Sweep { scenario, axes: Vec::new(), filters: Vec::new() },
             session,
         )?;
-        if let Command::Sweep(sweep) = &mut job.command {
-            sweep.requires_goals = true;
-        }
+        job.require_goals();
         Ok(job)
+    }
+
+    /// Lets a sweep or a comparison fail unless each row meets its goals.
+    pub(crate) fn require_goals(&mut self) {
+        match &mut self.command {
+            Command::Sweep(sweep) => sweep.requires_goals = true,
+            Command::Compare(comparison) => comparison.requires_goals = true,
+            _ => {}
+        }
     }
 
     /// What is doubtful about the scenarios.
