@@ -5,7 +5,7 @@
 //! with another topology, `fanout` is an error. So the new file is planned again and compared. If it
 //! differs, each cell is written out as a named case.
 
-use hbsim_base::config::{Document, InputFiles};
+use hbsim_base::config::{Document, InputFiles, ValueKind};
 use hbsim_base::error::Error;
 use hbsim_base::files::ResultsFolder;
 use hbsim_sim::runner::Plan;
@@ -42,10 +42,15 @@ impl StoredSweep<'_> {
         // The original is best, because it has the author's comments.
         let mut drafts = Vec::new();
         if !self.is_changed && scenario_options(base).iter().all(|(_, values)| values.is_empty()) {
-            if plan.files().is_empty() {
-                return Ok(base.text.clone());
+            let mut text = base.text.trim_start_matches('\u{feff}').to_owned();
+            // Without this key, the scenario would be named after its new file.
+            if Document::parse(&base.name, &text)?.at("name").is_none() {
+                text = format!("name = {}\n{text}", ValueKind::Text(plan.scenario(0)?.name));
             }
-            drafts.push(base.text.clone());
+            if plan.files().is_empty() {
+                return Ok(text);
+            }
+            drafts.push(text);
         }
         let without_sweep = (*base).clone().set("sweep", "{}").named(&plan.scenario(0)?.name);
         for document in [without_sweep.document_before_kind_changes(), without_sweep.document()] {
