@@ -18,6 +18,7 @@ use hbsim_base::units::sort_by_number;
 use hbsim_report::chart::{
     CategoryAxis, Chart, Curve, Drawing, ErrorBar, HeatmapCell, Mark, NumberAxis,
 };
+use hbsim_sim::results::Metric;
 
 use super::columns::{
     BUSIEST, BYTES, COSTS, Column, DETECTION, FAILED_PER_MONTH, FAILED_PER_RUN, FAILED_REQUESTS,
@@ -26,7 +27,8 @@ use super::columns::{
 use super::keys::name_of;
 use super::{Alternative, Alternatives, Key, caveats};
 use crate::answers::charts::{
-    finite_interval, interval_ends, number_axis, round_for_chart, time_axis, upper_bound,
+    finite_interval, interval_ends, number_axis, round_for_chart, share_axis, time_axis,
+    upper_bound,
 };
 use crate::answers::setup::range_text;
 
@@ -523,6 +525,8 @@ fn caveats_of(table: &Alternatives, column: Column) -> Vec<String> {
 fn axis(table: &Alternatives, column: Column) -> NumberAxis {
     let axis = if column.metric.is_duration() {
         time_axis(column.label())
+    } else if matches!(column.metric, Metric::Availability | Metric::QueryAccuracy) {
+        share_axis(column.label())
     } else {
         number_axis(column.label())
     };

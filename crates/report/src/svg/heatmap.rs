@@ -6,7 +6,7 @@ use super::labels::{shorten, widest, width_of};
 use super::legend::{self, Sample};
 use super::scale::Scale;
 use super::style::{Colour, Fill, INK, RISING};
-use crate::chart::{CategoryAxis, HeatmapCell, NumberAxis};
+use crate::chart::{AxisUnit, CategoryAxis, HeatmapCell, NumberAxis};
 
 /// The colours of the lowest, the middle and the highest value.
 const COLD: Colour = Colour("heat-0");
@@ -43,7 +43,8 @@ pub(super) fn draw(
         draw_scale(canvas, scale);
     }
     if cells.iter().any(|cell| cell.value == 0.0) {
-        legend::draw(canvas, &[(Sample::area(HATCHED), "none observed")]);
+        let zero = if colour_axis.unit == AxisUnit::Share { "0 %" } else { "none observed" };
+        legend::draw(canvas, &[(Sample::area(HATCHED), zero)]);
     }
     canvas.paragraph(&rows.label, Text::MUTED);
 

@@ -27,11 +27,14 @@ pub(super) fn widest(texts: impl IntoIterator<Item = impl AsRef<str>>, style: Te
 /// A text that fits into a width. If it is too long, its middle is left out, because the names of
 /// settings often differ only at their end.
 pub(super) fn shorten(text: &str, width: f64, style: Text) -> String {
+    /// A width that was calculated from this very text can be too small by a rounding error.
+    const ROUNDING: f64 = 1e-6;
+
     let characters = Vec::from_iter(text.chars());
     let mut short = text.to_owned();
     // No character is narrower than a quarter of the font's size.
     let mut kept = characters.len().min((4.0 * width / style.size) as usize + 1);
-    while width_of(&short, style) > width && kept > 0 {
+    while width_of(&short, style) > width + ROUNDING && kept > 0 {
         kept -= 1;
         let start = &characters[..kept.div_ceil(2)];
         let end = &characters[characters.len() - kept / 2..];

@@ -228,9 +228,21 @@ impl Scale {
         coarse.into_iter().step_by(step).collect()
     }
 
+    /// What the last of the four digits of a tick's text is worth.
+    fn last_digit(self) -> f64 {
+        let smallest = self.low.abs().min(self.high.abs());
+        let fourth_digit = libm::exp10(libm::log10(smallest).floor() - 3.0);
+        // Large values have more digits, as in `2 min 10.25 s`.
+        fourth_digit.min(if self.unit == AxisUnit::Seconds { 0.01 } else { 1.0 })
+    }
+
     /// The multiples of a round step.
     fn linear_ticks(self, max_steps: usize) -> Vec<f64> {
-        let min_step = (self.high - self.low) / max_steps as f64 * (1.0 - ROUNDING);
+        // A tick between two values of the last digit would have the text of another value. Only an
+        // axis that is shorter than that digit keeps such ticks, because it may have no others.
+        let length = self.high - self.low;
+        let finest = if self.last_digit() <= length { self.last_digit() } else { 0.0 };
+        let min_step = (length / max_steps as f64).max(finest) * (1.0 - ROUNDING);
         let step = if self.unit == AxisUnit::Seconds && min_step > 1.0 {
             let round = ROUND_DURATIONS.into_iter().find(|step| *step >= min_step);
             round.unwrap_or_else(|| DAY * next_round_number(min_step / DAY))
