@@ -41,4 +41,5 @@ mod survival;
 mod sweeps;
 mod theory;
 mod trace;
+mod true_statements;
 mod tuning;

@@ -1,0 +1,185 @@
+//! Sentences, grades and charts stay true where faults and settings combine in unusual ways.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::program::{ProgramOutput, command, run, scratch};
+
+const SCENARIO: &str = "duration = '2m'
+replications = 10
+cluster.nodes = 5
+topology = { kind = 'centralized', interval = '1s' }
+detector = { kind = 'timeout', timeout = '3s' }
+";
+
+fn folder_with_scenario(test: &str) -> PathBuf {
+    let folder = scratch(&format!("true-statements/{test}"));
+    fs::write(folder.join("b.toml"), SCENARIO).expect("it can be written");
+    folder
+}
+
+fn hbsim_in(folder: &Path, line: &str) -> ProgramOutput {
+    let output = run(command(&Vec::from_iter(line.split_whitespace())).current_dir(folder));
+    assert!(matches!(output.code, Some(0 | 1)), "{line}: {}", output.stderr);
+    output
+}
+
+/// Each row has a command, words that its chart or answer must have, and any that it must not have.
+fn check(test: &str, rows: &[(&str, &str, &str)]) {
+    for (line, right, wrong) in rows {
+        let folder = folder_with_scenario(test);
+        let answer = hbsim_in(&folder, line).stdout;
+        let text = fs::read_to_string(folder.join("c.svg")).unwrap_or(answer);
+        let words = Vec::from_iter(text.split_whitespace()).join(" ");
+        assert!(words.contains(right), "{line}\n{text}");
+        assert!(wrong.is_empty() || !words.contains(wrong), "{line}\n{text}");
+    }
+}
+
+#[test]
+fn goals_are_graded_by_what_they_ask() {
+    let rows = [
+        (
+            "run b.toml --set=monitors=2 --set=quorum=2 \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='crash',nodes='m1',at='1s'} \
+             --set=expect=[{metric='detection_first_s_mean',below='5s'}]",
+            "detection_first_s_mean",
+            "without being noticed",
+        ),
+        (
+            "run b.toml --seed=3 \
+             --set=faults=[{kind='crash',nodes='n1',at={between=['20s','30s']}}] \
+             --set=faults.1={kind='crash',nodes='m0',at={between=['1s','62s']}} \
+             --set=expect=[{metric='detection_s_p50',below='200s'}]",
+            "? detection_s_p50",
+            "✗",
+        ),
+        (
+            "run b.toml --set=expect=[{metric='query_accuracy',above=0.99999}]",
+            "above 0.99999",
+            "above 1",
+        ),
+        (
+            "run b.toml --set=duration=30s --set=timeout=15s \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='crash',nodes='n2',at='5s',for='1s'} \
+             --set=expect=[{metric='detection_s_mean',below='20s'}]",
+            "longer duration",
+            "each node was back",
+        ),
+    ];
+    check("goals", &rows);
+}
+
+#[test]
+fn sentences_agree_with_the_runs() {
+    let rows = [
+        ("compare b.toml --topologies=lease", "monitor store", "monitor none"),
+        (
+            "compare b.toml --topologies=centralized --set=topology=lease \
+             --set=faults=[{kind='crash',nodes='m0',at='20s',for='30s'}]",
+            "false positives",
+            "None makes a mistake",
+        ),
+        (
+            "compare b.toml --topologies=pull --set=warmup=1m \
+             --set=faults=[{kind='crash',nodes='n0',at='10s',for='10s'}]",
+            "A crash was added",
+            "",
+        ),
+        ("compare b.toml kafka-consumer --all --replications=1", "In the real system", ""),
+        (
+            "run b.toml --set=topology=lease \
+             --set=faults=[{kind='crash',nodes='leader',at='20s',for='10s'}] \
+             --set=faults.1={kind='crash',nodes='m0',at='50s',for='50s'}",
+            "missing for",
+            "per crash",
+        ),
+        (
+            "run b.toml --set=topology=hierarchical --set=globals=3 --set=quorum=2",
+            "if 2 global monitors agree",
+            "",
+        ),
+        ("run b.toml --replications=1 --set=loss=0.3", "in 1 run", "in every run"),
+        ("help window", "default 1000 for kind bertier", "chen and bertier"),
+        ("sweep b.toml --sweep=timeout=20s --dry-run", "1 cell in 1 group", "1 groups"),
+    ];
+    check("sentences", &rows);
+}
+
+#[test]
+fn charts_say_what_they_draw() {
+    let rows = [
+        (
+            "run b.toml --report=c.svg --chart=partition --set=transport=tcp --set=timeout=10s \
+             --set=faults=[{kind='partition',isolate='n2',at='50s',for='8s'}]",
+            "m0 declares n2 dead",
+            "None of these",
+        ),
+        (
+            "run b.toml --report=c.svg --chart=partition \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='partition',isolate='n2',at='50s',for='1s'}",
+            "No further node",
+            "declares n1",
+        ),
+        (
+            "run b.toml --report=c.svg --chart=leaders --set=topology=leader \
+             --set=faults=[{kind='clock',nodes='n1',at='5s',drift=1}] \
+             --set=faults.1={kind='pause',nodes='leader',at='60s',for='20s'}",
+            "after n1 is paused",
+            "is degraded",
+        ),
+        (
+            "run b.toml --report=c.svg --chart=leaders --set=topology=leader \
+             --set=heartbeats_by=application \
+             --set=faults=[{kind='hang',nodes='leader',at='60s'}]",
+            "after n1 hangs",
+            "leads for another",
+        ),
+        (
+            "run b.toml --report=c.svg --chart=observers --set=topology=gossip --set=timeout=8s \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='hang',nodes='n2',at='50s'}",
+            "time since the failure",
+            "hang began",
+        ),
+        ("run paused-lease-holder --all --replications=1 --set=sweep={}", "P paused leader", ""),
+        (
+            "sweep b.toml --report=c.svg --chart=heat-map --sweep=duration=5m,10m \
+             --sweep=timeout=2s,3s --set=loss=0.1",
+            ">10m<",
+            "1…",
+        ),
+    ];
+    check("charts", &rows);
+}
+
+#[test]
+fn a_missed_goal_fails_a_run_of_several_scenarios_but_no_comparison() {
+    let folder = folder_with_scenario("exit-code");
+    for (verb, limit, code) in [("run", 1, 1), ("run", 100, 0), ("compare", 1, 0)] {
+        let goal = format!("--set=expect=[{{metric='messages_per_s',below={limit}}}]");
+        let line = format!("{verb} b.toml b.toml {goal}");
+        assert_eq!(hbsim_in(&folder, &line).code, Some(code), "{line}");
+    }
+}
+
+#[test]
+fn a_built_in_scenario_wins_over_results_of_the_same_name() {
+    let folder = folder_with_scenario("same-name");
+    let answer = || hbsim_in(&folder, "run game b.toml --replications=1 --format=csv").stdout;
+    let before = answer();
+    hbsim_in(&folder, "run b.toml --out=game");
+    assert_eq!(answer(), before);
+}
+
+#[test]
+fn a_stored_sweep_keeps_its_name() {
+    let folder = folder_with_scenario("stored-sweep");
+    let sweep = format!("{SCENARIO}sweep.'detector.timeout' = ['2s', '3s']");
+    fs::write(folder.join("s.toml"), sweep).expect("it can be written");
+    let first = hbsim_in(&folder, "sweep s.toml --out=out --format=csv");
+    assert_eq!(hbsim_in(&folder, "sweep out/scenario.toml --format=csv").stdout, first.stdout);
+}
