@@ -20,7 +20,7 @@ use super::basis::Basis;
 use super::causes::{CAUSES, FAILURE_CAUSES, NamedCause, main_causes};
 use super::expectations::{ExpectationResult, Grade, UnnoticedCrashes, check_expectation};
 use super::findings::{Finding, IMPOSSIBLE};
-use super::harms::notable_harms;
+use super::harms::{HARMS, notable_harms};
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::few_runs_remark;
 use super::uncertainty::burst_sentence;
@@ -331,10 +331,14 @@ static RESULT_COLUMNS: LazyLock<Vec<(ResultColumn, Presence)>> = LazyLock::new(|
     all.extend(FURTHER_COLUMNS.iter().map(|column| (*column, Presence::WithValue)));
 
     let mut add_if_missing = |column| {
-        if !CORE_COLUMNS.contains(&column) && !FURTHER_COLUMNS.contains(&column) {
+        if all.iter().all(|(known, _)| *known != column) {
             all.push((column, Presence::OnRequest));
         }
     };
+    // A harm is also written if it is notable.
+    for harm in HARMS {
+        add_if_missing(Value(harm));
+    }
     for &metric in Metric::ALL {
         add_if_missing(Value(metric));
         if metric.formula().is_estimate() {

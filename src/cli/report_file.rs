@@ -8,7 +8,6 @@ use hbsim_base::files::{OutputFile, Replaces, shown};
 use hbsim_report::{HTML_SIGNATURE, Report, SVG_SIGNATURE};
 use hbsim_sim::results::Metric;
 
-use crate::answers::charts::{CHARTS_OF_RUN, CHARTS_OF_SETTINGS};
 use crate::commands::Job;
 
 /// What to use instead of a file that cannot be replaced.
@@ -72,8 +71,7 @@ pub(super) struct ChartChoice {
 
 impl ChartChoice {
     pub(super) fn is_only_for_run(&self) -> bool {
-        let name = self.chart.as_deref().unwrap_or_default();
-        CHARTS_OF_RUN.contains(&name) && !CHARTS_OF_SETTINGS.contains(&name)
+        self.chart.as_deref().is_some_and(Job::is_chart_of_run_only)
     }
 
     /// Checks that one of the files is for a chart, if one is chosen.

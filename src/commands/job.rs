@@ -219,6 +219,10 @@ impl Job {
         names
     }
 
+    pub(crate) fn is_chart_of_run_only(name: &str) -> bool {
+        CHARTS_OF_RUN.contains(&name) && !CHARTS_OF_SETTINGS.contains(&name)
+    }
+
     /// The job as a sweep, which alone has shards.
     pub(crate) fn as_sweep(&self) -> Result<&SweepCommand, Error> {
         match &self.command {

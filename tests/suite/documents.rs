@@ -187,9 +187,13 @@ fn test_exit_code(command: &Command, folder: &CommandFolder) -> Option<String> {
         false => folder.run(&command.text),
     };
     // One run may not be enough to meet an expectation.
-    let has_grade = ["The scenario misses ", "Not all goals are shown to be met"]
-        .iter()
-        .any(|words| output.stdout.contains(words));
+    let has_grade = [
+        "The scenario misses ",
+        "Not all goals are shown to be met",
+        "because replications must not change",
+    ]
+    .iter()
+    .any(|words| output.stdout.contains(words));
     let is_unmet_expectation = is_shortened && output.code == Some(1) && has_grade;
     let is_expected = output.code == Some(command.exit_code) || is_unmet_expectation;
     (!is_expected).then(|| format!("exits with {:?}\n{}", output.code, output.stdout))

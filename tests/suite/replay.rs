@@ -31,7 +31,8 @@ fn seconds(json: &Value, key: &str) -> f64 {
 fn its_command_gives_the_same_digest() {
     for name in ["game", "gc-pauses", "swim", "isolated-leader", "fencing"] {
         let (report, recording) = replay(built_in(name).set("seed", 7));
-        let words: Vec<&str> = report.command.split(' ').skip(1).collect();
+        let words: Vec<&str> =
+            report.command.split(' ').skip(1).map(|word| word.trim_matches('\'')).collect();
         assert!(
             hbsim_ok(&words).stdout.contains(recording["digest"].as_str().expect("a digest")),
             "{name}"

@@ -394,7 +394,7 @@ fn each_chart_of_a_page_can_be_written_by_its_name_with_a_title_and_a_subtitle()
     let [out, chart] = ["out", "chart.svg"].map(|name| folder.join(name));
     for (command, expected) in [
         ("run --traffic", "durations detection false-positives messages crash timeline"),
-        ("sweep", "trade-off false-positives detection heat-map"),
+        ("sweep", "trade-off false-positives detection false-downtime heat-map"),
         ("tune --set timeout=8s", "trade-off"),
     ] {
         let mut arguments = Vec::from_iter(command.split(' '));

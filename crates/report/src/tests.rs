@@ -124,7 +124,7 @@ fn small_sweep() -> Report {
 #[test]
 fn a_table_aligns_decimal_points_and_says_a_shared_value_once() {
     let expected = [
-        "interval  timeout  count             cost",
+        "interval  timeout    count           cost",
         "      1s       3s    44.4  (41–48)  194",
         "             2*3s     0.15 (0–1)",
         "      2s       3s  1760              97.1",

@@ -132,9 +132,13 @@ fn add_columns(rows: &Alternatives, table: &mut ReportTable, columns: &[Column])
         if is_of_requests && rows.shared(|one| one.causes(column)).is_some() {
             continue;
         }
-        let heading = if is_of_requests { "requests fail from" } else { "mostly from" };
+        let heading = if is_of_requests { "requests fail from" } else { "main cause" };
+        // Two causes would make the usual table too wide for 80 columns.
+        let shortened = |causes: String| {
+            if causes.contains(',') { causes.replace("packet ", "") } else { causes }
+        };
         if let Some(added) =
-            table.add_column(heading, rows.all.iter().map(|one| one.causes(column)))
+            table.add_column(heading, rows.all.iter().map(|one| shortened(one.causes(column))))
             && rows.chosen.is_empty()
         {
             added.importance = Importance::Medium;
