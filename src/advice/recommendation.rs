@@ -19,6 +19,9 @@ use crate::analysis::settings::Setting;
 
 /// If the user's setting survives their fault, another one is shown that waits this much longer.
 const MORE_TOLERANT: f64 = 2.0;
+/// If a fault lasts this many times as long as a detection may, a setting that survives it is of no
+/// interest, and would take minutes to find.
+const PLAIN_CONFLICT: f64 = 100.0;
 
 /// The rows of the table, and the conclusion.
 pub(crate) struct Tuning {
@@ -209,8 +212,14 @@ impl<S: Steps> Trying<'_, '_, S> {
             quick = self.reviewer.review_if_any(self.steps.get(step.unwrap_or(0)))?;
         }
 
+        let needs_row = match goals.longest_fault() {
+            Some(fault) => {
+                fault.seconds() < PLAIN_CONFLICT * goals.detection_or_default().limit.seconds()
+            }
+            None => quick.as_ref().is_some_and(|one| !one.survives_logs),
+        };
         let mut tolerant = None;
-        if goals.longest_fault().is_some() || quick.as_ref().is_some_and(|one| !one.survives_logs) {
+        if needs_row {
             let step = choice::quickest_that_survives(&mut self, Margin::None)?;
             let setting = step.map(|step| &self.steps[step]).or(self.steps.last());
             tolerant = self.reviewer.review_if_any(setting)?;

@@ -138,7 +138,8 @@ fn heartbeats_per_timeout(settings: &Settings, goals: &Goals) -> f64 {
     /// More would mostly cost messages.
     const MOST: f64 = 20.0;
     /// A silence also has the time before a fault and after it, which can each last an interval.
-    const INTERVALS_AROUND_FAULT: f64 = 2.0;
+    /// The rest is for latency and inexact timers.
+    const INTERVALS_AROUND_FAULT: f64 = 2.2;
 
     let defaults = defaults(settings).map(|setting| setting.scenario_without_conditions);
     let scenario = defaults.as_ref().unwrap_or(&settings.current);

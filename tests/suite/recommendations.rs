@@ -23,7 +23,7 @@ struct Question {
 const QUESTIONS: [Question; 25] = [
     Question {
         system: "kafka-consumer", nodes: 100, conditions: "zone", limit: 40.0,
-        expected: "session.timeout.ms=38s",
+        expected: "session.timeout.ms=35s",
     },
     Question {
         system: "kafka-consumer", nodes: 30, conditions: "zone", limit: 60.0,
@@ -43,7 +43,7 @@ const QUESTIONS: [Question; 25] = [
     },
     Question {
         system: "kubernetes-liveness", nodes: 20, conditions: "busy", limit: 30.0,
-        expected: "periodSeconds=5s failureThreshold=4",
+        expected: "periodSeconds=7s",
     },
     Question {
         system: "kafka-broker-kraft", nodes: 6, conditions: "zone", limit: 15.0,
@@ -67,7 +67,7 @@ const QUESTIONS: [Question; 25] = [
     },
     Question {
         system: "haproxy", nodes: 10, conditions: "rack", limit: 10.0,
-        expected: "inter=1s fall=4",
+        expected: "inter=1.4s",
     },
     Question {
         system: "consul-check", nodes: 30, conditions: "zone", limit: 60.0,
@@ -75,7 +75,7 @@ const QUESTIONS: [Question; 25] = [
     },
     Question {
         system: "aws-target", nodes: 12, conditions: "zone", limit: 60.0,
-        expected: "HealthCheckIntervalSeconds=15s UnhealthyThresholdCount=2",
+        expected: "HealthCheckIntervalSeconds=20s",
     },
     Question {
         system: "docker-swarm", nodes: 20, conditions: "rack", limit: 30.0,
@@ -95,15 +95,15 @@ const QUESTIONS: [Question; 25] = [
     },
     Question {
         system: "zookeeper-session", nodes: 20, conditions: "wan", limit: 20.0,
-        expected: "sessionTimeout=17s",
+        expected: "sessionTimeout=16s",
     },
     Question {
         system: "redis-sentinel", nodes: 3, conditions: "zone", limit: 15.0,
-        expected: "down-after-milliseconds=13s",
+        expected: "down-after-milliseconds=12s",
     },
     Question {
         system: "redis-sentinel", nodes: 6, conditions: "busy", limit: 5.0,
-        expected: "down-after-milliseconds=3.6s",
+        expected: "down-after-milliseconds=3.5s",
     },
     Question {
         system: "mongodb", nodes: 3, conditions: "zone", limit: 15.0,

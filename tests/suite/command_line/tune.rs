@@ -95,7 +95,7 @@ fn the_series_of_an_own_scenario_scales_the_timeout_and_if_necessary_the_interva
         ("settings that meet the goals stay", "--detect 20s --survive 2s", "5s", "15s"),
         ("the interval stays, and 20 % are a margin", "--detect 80s --survive 30s", "5s", "60s"),
         ("the timeout covers three heartbeats", "--detect 10s", "2.5s", "8s"),
-        ("without a goal for speed, the timeout is just long enough", "--survive 18s", "5s", "32s"),
+        ("without a goal for speed, the timeout is just long enough", "--survive 18s", "5s", "35s"),
         (
             "settings of --set that meet the goals stay",
             "--detect 10s --set topology.interval=4s --set detector.misses=1",
@@ -103,7 +103,7 @@ fn the_series_of_an_own_scenario_scales_the_timeout_and_if_necessary_the_interva
             "4s",
         ),
         ("otherwise they change", "--detect 10s --set detector.misses=4", "2.5s", "8s"),
-        ("near goals need more heartbeats", "--detect 10s --survive 6s", "1.5s", "9s"),
+        ("near goals need more heartbeats", "--detect 10s --survive 6s", "1.5s", "10s"),
     ] {
         let found = &result(&format!("first --nodes 30 --in zone {options}"))["recommendation"];
         assert_eq!([&found["interval"], &found["timeout"]], [interval, timeout], "{rule}");
@@ -150,7 +150,7 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
         (
             "Mellanox/network-operator#3256",
             "kubernetes-leader-election --survive outage=60s",
-            "Use leader-elect-lease-duration=75s and leader-elect-renew-deadline=70s.",
+            "Use leader-elect-lease-duration=90s and leader-elect-renew-deadline=85s.",
         ),
         (
             "docling-project/docling-jobkit#102",
@@ -171,7 +171,7 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
         (
             "daydreamlive/DEMON#248",
             "websocket --nodes 10 --survive stall=60s",
-            "Use ping_timeout=65.",
+            "Use ping_timeout=70.",
         ),
         ("pika/pika#930", "rabbitmq --nodes 3 --survive stall=10m", "Use heartbeat=450."),
     ] {
@@ -189,11 +189,11 @@ fn a_stall_and_a_pause_each_get_the_setting_that_helps() {
     let session = "session.timeout.ms=500s";
     for (goals, changes) in [
         ("--survive 7m", json!([session, poll])),
-        ("--survive 60s", json!(["session.timeout.ms=70s"])),
+        ("--survive 60s", json!(["session.timeout.ms=80s"])),
         ("--survive stall=7m", json!([poll])),
         // Some clients refuse a session that is longer than the limit for polls.
         ("--survive outage=7m", json!([session, poll])),
-        ("--survive stall=7m --detect 20s", json!(["session.timeout.ms=19s", poll])),
+        ("--survive stall=7m --detect 20s", json!(["session.timeout.ms=18s", poll])),
     ] {
         let result = result(&format!("kafka-consumer --nodes 2 --in quiet {goals}"));
         assert_eq!(result["recommendation"]["set"], changes, "{goals}");
@@ -215,8 +215,8 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
             (
                 "kubernetes-liveness --nodes 3 --set timeoutSeconds=5 --set periodSeconds=3 --survive \
              30s",
-                "timeoutSeconds=13",
-                "timeoutSeconds: 13",
+                "periodSeconds=10 and failureThreshold=5",
+                "failureThreshold: 5",
             ),
             (
                 "kubernetes-eviction --nodes 6 --survive 10m",
@@ -236,14 +236,15 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
             ),
             (
                 &format!("kubernetes-leader-election {lease} --survive 120s"),
-                "leader-elect-lease-duration=160s and leader-elect-renew-deadline=131s",
-                "--leader-elect-renew-deadline=131s",
+                "leader-elect-retry-period=2s, leader-elect-lease-duration=140s and \
+                 leader-elect-renew-deadline=135s",
+                "--leader-elect-renew-deadline=135s",
             ),
-            ("rabbitmq --nodes 3 --survive stall=15m", "heartbeat=650", "heartbeat=650"),
+            ("rabbitmq --nodes 3 --survive stall=15m", "heartbeat=700", "heartbeat=700"),
             (
                 "aws-target --nodes 3 --survive 10m",
-                "HealthCheckIntervalSeconds=100 and UnhealthyThresholdCount=9",
-                "100",
+                "HealthCheckIntervalSeconds=90 and UnhealthyThresholdCount=10",
+                "90",
             ),
         ],
     ) {

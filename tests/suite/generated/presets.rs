@@ -60,7 +60,7 @@ fn both_goals_get_an_honest_answer_for_every_system() {
 
             assert!(text.contains("The price is"), "{text}");
             let table =
-                String::from_iter(text.split("\n\n").filter(|part| part.contains("\nyours ")));
+                String::from_iter(text.split("\n\n").filter(|part| part.contains("yours  ")));
             for (figure, heading) in COLUMNS {
                 let (Some(old), Some(new)) = (old[figure].as_f64(), new[figure].as_f64()) else {
                     continue;
@@ -75,11 +75,15 @@ fn both_goals_get_an_honest_answer_for_every_system() {
     assert!(recommendations >= 80, "{recommendations}");
 }
 
-/// To detect a failure in half of the time, and to survive twice as long a fault.
-fn goals_beyond(review: &Value) -> [String; 2] {
+/// To detect a failure in half of the time, and to survive twice as long a fault. There are none for
+/// a cluster that detects nothing, such as a tiny one of Eureka.
+fn goals_beyond(review: &Value) -> Vec<String> {
+    if review["detection"]["value"].is_null() {
+        return Vec::new();
+    }
     let seconds = |value: &Value| value.as_f64().expect("a time");
     let fault = if review["survives_outage_s"].as_f64() > Some(0.0) { "outage" } else { "pause" };
-    [
+    vec![
         format!("--detect={:.2}s", seconds(&review["detection"]["value"]) / 2.0),
         format!("--survive={fault} {:.2}s", 2.0 * seconds(&review[format!("survives_{fault}_s")])),
     ]

@@ -107,7 +107,7 @@ fn a_check_that_cannot_see_a_pause_gets_a_warning() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn a_stall_stops_the_heartbeats_unless_the_scenario_says_otherwise() {
-    assert_answer(CHECK, "tune - --survive stall=3m", 0, "Use a timeout of");
+    assert_answer(CHECK, "tune - --survive stall=3m", 0, "Use detector.misses=");
     assert_answer(CHECK, "tune - --survive stall=1m", 0, "A stall counts as a pause");
 }
 
@@ -170,7 +170,7 @@ fn answers_agree_with_the_real_servers() {
         "",
         "tune elasticsearch --nodes 4 --in rack --detect 15s --survive 10s",
         0,
-        "timeout=4000ms",
+        "timeout=4500ms",
     );
     // Real HAProxy marked a paused server down after 2.3 to 4.2 s.
     assert_answer(
@@ -206,7 +206,7 @@ fn settings_are_only_changed_if_that_is_needed_and_helps() {
         0,
         "That meets the goal",
     );
-    assert_answer("", "tune cascade --in quiet --survive 10s", 0, "Use a timeout of");
+    assert_answer("", "tune cascade --in quiet --survive 10s", 0, "Use detector.misses=");
     assert_answer(
         "",
         "tune rolling-restart --in quiet --detect 10s",
