@@ -10,8 +10,11 @@ use crate::analysis::settings::stated_timeout;
 
 /// Whether the scenario stands for a real system that never got this fault.
 pub(super) fn is_unmeasured(scenario: &Scenario, fault: NodeFault) -> bool {
-    let mut measured = scenario.samples.iter().flat_map(|samples| &samples.faults);
-    !scenario.evidence.is_empty() && !measured.any(|one| *one == sampled_as(fault))
+    match &scenario.samples {
+        _ if scenario.evidence.is_empty() => false,
+        Some(samples) => !samples.faults.contains(&sampled_as(fault)),
+        None => true,
+    }
 }
 
 /// The faults of the goals for which there is only the word of the model.

@@ -78,8 +78,8 @@ impl Tuning {
     /// Each setting once, under its first name.
     pub(super) fn rows(&self) -> Vec<(&'static str, &Review)> {
         let mut rows = vec![("yours", &self.current)];
-        let defaults = self.defaults.iter().map(|review| ("defaults", review));
-        for (name, review) in defaults.chain(self.candidates()) {
+        let defaults = self.defaults.as_ref().map(|review| ("defaults", review));
+        for (name, review) in [Vec::from_iter(defaults), self.candidates()].concat() {
             if rows.iter().all(|(_, earlier)| !earlier.has_same_setting_as(review)) {
                 rows.push((name, review));
             }

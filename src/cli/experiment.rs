@@ -271,7 +271,7 @@ impl OutputOptions {
     }
 
     fn file_names(&self) -> Vec<String> {
-        self.out.iter().chain(&self.report).map(|path| shown(path)).collect()
+        self.out.as_slice().iter().chain(&self.report).map(|path| shown(path)).collect()
     }
 
     /// After Ctrl-C, an earlier file of the same name must not be taken for the new one.

@@ -52,7 +52,8 @@ impl Session {
     }
 
     /// Calls a function before each run and every few milliseconds during it, from the threads that
-    /// simulate. If it returns `Break`, the request ends with [`ErrorKind::Interrupted`].
+    /// simulate. If it returns `Break`, the request ends with
+    /// [`ErrorKind::Interrupted`](crate::ErrorKind::Interrupted).
     ///
     /// ```
     /// # use hbsim::*;

@@ -46,7 +46,7 @@ pub(super) fn values_of(review: &Review) -> Vec<NamedValue> {
     match value_of(scenario, key) {
         // Only the user knows which setting of their protocol is its timeout.
         _ if scenario.topology.own_timeout().is_some() => {
-            for (key, value) in scenario.topology.own().iter().flat_map(|own| &own.settings) {
+            for (key, value) in &scenario.topology.own().expect("it has its own timeout").settings {
                 values.push(NamedValue::new(key, value.to_string().replace('"', ""), true));
             }
         }

@@ -42,8 +42,8 @@ pub(super) fn headline(advice: &Advice) -> String {
         )],
         Conclusion::OutOfReach { quick, tolerant } => {
             let mut sentences = vec![format!("hbsim has found no setting to {goals}.")];
-            sentences.extend(quick.iter().map(|review| why_not_quicker(advice, review)));
-            sentences.extend(tolerant.iter().map(|review| why_not_more_tolerant(advice, review)));
+            sentences.extend(quick.as_ref().map(|review| why_not_quicker(advice, review)));
+            sentences.extend(tolerant.as_ref().map(|review| why_not_more_tolerant(advice, review)));
             sentences
         }
     };

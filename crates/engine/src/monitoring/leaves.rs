@@ -63,10 +63,9 @@ pub(crate) fn restart_timeouts(
 
         if let Some(slot) = detector.slot(pair) {
             // With an empty history, the deadline is one timeout from now.
-            let new_history = || detector.observers.new_history(observer, now);
-            detector.subjects[slot].history = new_history();
+            detector.subjects[slot].history = detector.observers.new_history(observer, now);
             if let Some(channels) = &mut detector.channels {
-                channels.start(new_history, slot, now);
+                channels.start(|| detector.observers.new_history(observer, now), slot, now);
             }
             if let Some(time) = detector.schedule_check(pair, slot, now) {
                 checks.push((Check::Pair(pair), time));

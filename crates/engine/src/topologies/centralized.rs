@@ -69,7 +69,7 @@ pub(crate) type State = Option<Box<Role>>;
 
 pub(crate) enum Role {
     Member(Member),
-    Monitor(Monitor),
+    Monitor(Box<Monitor>),
 }
 
 impl Topology for Centralized {
@@ -81,7 +81,7 @@ impl Topology for Centralized {
     fn start(&self, context: &mut impl Context<Self>) -> State {
         if !context.cluster().is_member(context.me()) {
             // Unless this monitor is a standby, it now calls `context.watch` for each member.
-            return Some(Box::new(Role::Monitor(Monitor::start(self, context))));
+            return Some(Box::new(Role::Monitor(Box::new(Monitor::start(self, context)))));
         }
 
         // With `watch_monitors`, heartbeats go both ways.
