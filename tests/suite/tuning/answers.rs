@@ -1,6 +1,6 @@
 //! The answers of `tune` where a detail of the system decides.
 
-use crate::program::hbsim_with_input;
+use crate::program::{hbsim_with_input, json_of};
 
 /// This scenario does not say who answers the probes.
 const CHECK: &str = "cluster.nodes = 1
@@ -125,14 +125,13 @@ fn trials_begin_after_the_first_push_pull() {
     );
     // Plain runs need 243 s. Trials took 227 s before the first push-pull, and 260 s with four
     // crashes at once.
-    assert_answer(
+    let review = json_of(
         "",
         "tune memberlist-wan --nodes 40 --set gossip_wan.probe_interval=3s --set \
          gossip_wan.suspicion_mult=38 --set gossip_wan.retransmit_mult=3 --set \
          conditions={name='calm'}",
-        0,
-        "detected within 24",
     );
+    assert_eq!(review["current"]["detects_kill_s"].as_f64().map(f64::round), Some(242.0));
     // A push-pull also spreads a refutation. With a pause of 3 s, 3000 plain runs have 18 false
     // positives before the first push-pull, and one after it. Early trials missed the goal.
     assert_answer(
