@@ -120,9 +120,12 @@ impl UnnoticedCrashes {
 /// Checks an expectation against the results.
 pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
     let metric = expectation.metric;
+    let is_limit_rounded = expectation_text(expectation, format_number)
+        != expectation_text(expectation, precise_number);
     let format = match metric {
         // Four digits would round five nines to 1.
-        Metric::Availability | Metric::QueryAccuracy => precise_number,
+        Metric::Availability => precise_number,
+        Metric::QueryAccuracy if is_limit_rounded => precise_number,
         _ if metric.is_duration() => format_seconds,
         _ => format_number,
     };

@@ -161,13 +161,13 @@ impl<'a> Timeline<'a> {
                 if is_cut_off { "the side that is cut off" } else { "the main side" }.to_owned();
         }
         lanes.sort_by(|one, other| one.group.cmp(&other.group));
-        // A verdict can also come shortly after the partition has ended.
-        let title = self.verdicts_title(TimeRange { from: partition.from, until: window.until });
+        let title = self.verdicts_title(partition, window.until);
         Some(self.chart("partition", title, lanes, window, partition.from))
     }
 
-    /// Says who declares whom dead in a period: `m0 declares n3 and n4 dead`.
-    fn verdicts_title(&self, period: TimeRange) -> String {
+    /// Says who declares whom dead in a period: `m0 declares n3 and n4 dead`. If there is no verdict
+    /// in it, those until `latest` count, because one can come shortly after a partition has ended.
+    fn verdicts_title(&self, period: TimeRange, latest: f64) -> String {
         // Nodes that the same observers declare dead share a clause of the title.
         let mut nodes_by_observers: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
         for node in &self.nodes {
@@ -182,6 +182,9 @@ impl<'a> Timeline<'a> {
         }
 
         if nodes_by_observers.is_empty() {
+            if period.until < latest {
+                return self.verdicts_title(TimeRange { until: latest, ..period }, latest);
+            }
             if self.nodes.iter().any(|node| self.verdicts(*node, period).next().is_some()) {
                 return "No further node is declared dead".to_owned();
             }
