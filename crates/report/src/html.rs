@@ -118,7 +118,7 @@ fn write_block(out: &mut String, block: &Block, number: usize) {
         Block::Note(text) => write_paragraph(out, "note", text),
         Block::Code(code) | Block::Lines(code) => write_element(out, "pre", NO_CLASS, code),
         Block::NextStep(step) => {
-            out.push_str("<aside>\n");
+            out.push_str("<aside role=note>\n");
             write_paragraph(out, NO_CLASS, &step.text);
             if !step.command.is_empty() {
                 write_element(out, "pre", NO_CLASS, &step.command);
