@@ -20,6 +20,7 @@ from tqdm import tqdm
 MISSED_GOAL = 1
 PROGRESS = re.compile(r"progress: ([01]\.\d{3})$")
 WARNING = "warning: "
+WRITTEN = "wrote "
 ERROR = "error: "
 # These lines name options and temporary files that the user has never seen.
 INTERRUPTED = re.compile(r"interrupted; |note: .* (was|were) not written$")
