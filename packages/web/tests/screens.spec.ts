@@ -22,7 +22,7 @@ const SCREENS = [
   ["explore", "#/explore", ".lanes", "dark"],
   ["explore-exercise", "#/explore?scenario=6-split-brain", ".answer", "phone"],
   ["explore-report", "#/explore?tab=report", ".tabs ~ .result .row", "phone-dark"],
-  ["explore-sweep", "#/explore?tab=sweep&set=replications=10", ".answer", "light"],
+  ["explore-sweep", "#/explore?tab=sweep&set=replications=10", ".chart", "light"],
 ] as [string, string, string, ViewName][];
 
 for (const [name, hash, essential, scanned] of SCREENS) {
