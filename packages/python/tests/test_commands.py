@@ -73,7 +73,7 @@ def test_files_text_and_report_are_those_of_the_command_line(
     results = function()
     assert files_in("out") == files_in("expected")
     *lines, advice_on_options = text.splitlines()
-    assert results.text.splitlines() == lines and "--report" in advice_on_options
+    assert results.text.splitlines() == lines and "--all" in advice_on_options
     assert results.report.html == Path("expected.html").read_text(encoding="utf-8")
     assert results.chart.svg == Path("expected.svg").read_text(encoding="utf-8")
     assert repr(results) == repr(pd.DataFrame(results))

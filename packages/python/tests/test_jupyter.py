@@ -42,7 +42,8 @@ def kernel() -> Iterator[Kernel]:
 
 def test_results_are_shown_as_their_answer_and_chart(kernel: Kernel) -> None:
     shown = kernel.result('hbsim.run("first", nodes=50)')["data"]
-    assert shown["text/html"].startswith("<pre>A crash is detected after") and "image/svg+xml" in shown["text/html"]
+    assert all(part in shown["text/html"] for part in ["A crash is detected after", "image/svg+xml"])
+    assert "<pre>" not in shown["text/html"]
     assert kernel.result('hbsim.run("first", nodes=50).chart')["data"]["image/svg+xml"].startswith("<svg")
     assert kernel.result('hbsim.run("first", nodes=50).report')["data"]["text/html"].startswith("<iframe")
     assert "<table" in kernel.result('hbsim.run("first", nodes=50).head()')["data"]["text/html"]
