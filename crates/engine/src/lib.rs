@@ -24,6 +24,7 @@
 //! `hbsim-sim` gives each core its own.
 
 pub mod clients;
+mod clocks;
 mod consequences;
 pub mod control;
 pub mod detectors;
@@ -32,7 +33,6 @@ pub mod faults;
 pub mod history;
 pub mod latencies;
 pub mod load;
-mod local_clock;
 pub mod metrics;
 pub mod monitoring;
 pub mod network;

@@ -44,7 +44,6 @@
 
 mod channels;
 mod check_times;
-mod clocks;
 mod closed_connections;
 pub(crate) mod evidence;
 pub(crate) mod leaves;
@@ -242,7 +241,7 @@ impl<D: Detector> FailureDetector<D> {
 
         let counts_from = self.observers.counts_from(pair.observer, sent, now);
         let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
-        let arrival = self.observers.clocks.local_arrival(pair.observer, arrival);
+        let arrival = self.observers.local_arrival(pair.observer, arrival);
         if !self.record_heartbeat(pair, slot, channel, arrival) {
             return None;
         }
@@ -371,7 +370,7 @@ impl<D: Detector> FailureDetector<D> {
     /// The last moment at which the subject is still trusted if no further heartbeat arrives.
     #[inline(always)]
     fn deadline(&self, pair: IndexPair, slot: usize) -> Time {
-        if self.observers.clocks.need_no_adjustment() && self.channels.is_none() {
+        if self.observers.has_plain_deadlines && self.channels.is_none() {
             return self.observers.policy.detector.deadline(&self.subjects[slot].history);
         }
         self.deadline_with_clock_and_channels(pair.observer, slot)
@@ -575,7 +574,7 @@ impl<D: Detector> FailureDetector<D> {
             return None;
         }
 
-        let local = |time| self.observers.clocks.local_time(pair.observer, time);
+        let local = |time| self.observers.facts.clocks.local_time(pair.observer, time);
         let missed =
             MissedReply { requested_at: local(missed.requested_at), since: local(missed.since) };
         self.observers.policy.detector.reply_missed(&mut self.subjects[slot].history, missed);
@@ -617,7 +616,7 @@ impl<D: Detector> FailureDetector<D> {
         let was_counted = subject.is_watched
             && subject.newest_sent == sent
             && detector.silent_since(&subject.history)
-                == self.observers.clocks.local_time(pair.observer, counts_from);
+                == self.observers.facts.clocks.local_time(pair.observer, counts_from);
         if !was_counted {
             return None;
         }
@@ -776,29 +775,6 @@ impl<D: Detector> FailureDetector<D> {
 
         due.sort_by_key(|subject| self.node_order.node_at(*subject));
         due
-    }
-
-    /// Changes the speed of an observer's clock. Returns new check times for its subjects.
-    pub(crate) fn set_clock_rate(
-        &mut self,
-        observer: NodeIndex,
-        rate: f64,
-        now: Time,
-    ) -> Vec<(IndexPair, Time)> {
-        self.observers.clocks.set_rate(observer, rate, self.observers.cluster.nodes(), now);
-
-        let mut checks = Vec::new();
-        for (slot, subject) in Vec::from_iter(self.watched_pairs.slots_of(observer)) {
-            let pair = IndexPair { observer, subject };
-            // The confirmation time of a suspicion does not depend on the clock.
-            if let None | Some(Opinion::Suspected) = self.subjects[slot].opinion_if_watched() {
-                continue;
-            }
-            if let Some(check) = self.schedule_check(pair, slot, now) {
-                checks.push((pair, check));
-            }
-        }
-        checks
     }
 }
 

@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use hbsim_base::units::Time;
 
+use super::clocks::Clocks;
 use super::event_log::{Event, EventLog};
 use super::network::partitions::Partitions;
 use super::node_order::NodeOrder;
@@ -21,6 +22,7 @@ pub(crate) struct RunFacts {
     pub node_order: NodeOrder,
     /// The members whose heartbeats gossip keeps track of: all, or a sample that stands for all.
     pub followed: Rc<FollowedMembers>,
+    pub clocks: Clocks,
     /// The conditions of the nodes. Only the event loop changes them.
     pub truth: Rc<RefCell<Truth>>,
     /// The active and the recent partitions. Only the event loop changes them.
@@ -37,6 +39,7 @@ impl RunFacts {
             node_order,
             truth,
             followed: Rc::default(),
+            clocks: Clocks::default(),
             partitions: Rc::default(),
             event_log: None,
         }

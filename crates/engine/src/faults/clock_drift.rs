@@ -1,6 +1,6 @@
 //! A clock that runs too fast or too slow, and with it all timers of the node.
 
-use hbsim_base::config::required;
+use hbsim_base::config::{TableReader, required};
 use hbsim_base::units::{Span, Time};
 
 use super::{FaultReadContext, FaultSchedule};
@@ -14,6 +14,16 @@ hbsim_base::table! {
         /// The clock drift in parts per million: 200 gains 0.2 ms per second, -200 loses as much.
         /// Cheap hardware drifts by up to 100, a bad virtual machine by 1000.
         drift: f64 = required("200").between(-900_000, 9_000_000),
+    }
+    check ClockDrift::check;
+}
+
+impl ClockDrift {
+    fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
+        if self.schedule.nodes.is_leader() {
+            let reason = "a clock belongs to a machine, and who leads is only decided in the run";
+            table.report("nodes", reason, "name the nodes, as in nodes = \"n0\", or write \"all\"");
+        }
     }
 }
 

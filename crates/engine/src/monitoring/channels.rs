@@ -136,11 +136,7 @@ mod tests {
     use super::*;
     use crate::detectors::timeout::Timeout;
     use crate::monitoring::AtDeadline;
-    use crate::monitoring::clocks::Clocks;
-    use crate::node_order::NodeIndex;
     use crate::protocol::rng::{RandomPurpose, RandomStreams};
-
-    const OBSERVER: NodeIndex = NodeIndex(1);
 
     /// The deadline of a pair whose channels last received a heartbeat at these times, in seconds.
     fn deadline(required: u32, last_heartbeats: &[f64]) -> f64 {
@@ -163,7 +159,7 @@ mod tests {
             };
             assert!(channels.heartbeat_received(detector, 0, channel, Time::ZERO, arrival));
         }
-        channels.deadline(0, |last| Clocks::new(at_deadline).deadline(OBSERVER, detector, last))
+        channels.deadline(0, |last| at_deadline.deadline(detector.deadline(last)))
     }
 
     #[test]

@@ -15,9 +15,9 @@ use std::ops::Range;
 use hbsim_base::units::{Span, Time};
 
 use super::check_times::CheckTimes;
-use super::clocks::Clocks;
 use super::missing_messages::MissingMessageLog;
 use super::pause_guard::PauseGuards;
+use super::policy::AtDeadline;
 use super::policy::{HeartbeatTimestamp, MonitoringPolicy};
 use super::rate_limit::VerdictQueue;
 use super::rejoins::Rejoins;
@@ -27,11 +27,12 @@ use crate::node_order::{IndexPair, NodeIndex};
 use crate::outcome::{ScoreOptions, SilenceEvidence};
 use crate::protocol::rng::RandomSource;
 use crate::protocol::{
-    Cluster, Detector, NodeId, Opinion, Pair, Properties, RandomPurpose, RandomStreams,
+    Cluster, Detector, HeartbeatArrival, NodeId, Opinion, Pair, Properties, RandomPurpose,
+    RandomStreams,
 };
 use crate::run_facts::RunFacts;
 
-/// The rules, the clocks and the outputs of all observers. What an observer knows of its subjects
+/// The rules and the outputs of all observers. What an observer knows of its subjects
 /// is not here, but in its slots or in its table.
 pub(crate) struct Observers<D: Detector> {
     pub(super) policy: MonitoringPolicy<D>,
@@ -50,7 +51,9 @@ pub(crate) struct Observers<D: Detector> {
 
     // Options and faults that most runs do not have. Each keeps its own state.
     pub(super) check_times: CheckTimes,
-    pub(super) clocks: Clocks,
+    /// Whether all clocks are exact, and a heartbeat at the deadline is in time. This is stored,
+    /// because each heartbeat needs it.
+    pub(super) has_plain_deadlines: bool,
     pub pause_guards: PauseGuards,
     pub rejoins: Rejoins,
     /// The deaths that wait for the rate limit, by observer. Empty if there is no limit.
@@ -94,13 +97,14 @@ impl<D: Detector> Observers<D> {
             policy: policy.clone(),
             cluster,
             consequences,
+            has_plain_deadlines: facts.clocks.are_exact()
+                && policy.at_deadline == AtDeadline::InTime,
             facts,
             time_to_spread: properties.time_to_spread(cluster),
             notifications: Vec::new(),
             notifies_observers: properties.reacts_to_opinions,
             confirmation_jitter: random_streams.of(RandomPurpose::Confirmation),
             check_times: CheckTimes::new(policy.check, cluster.nodes(), random_streams),
-            clocks: Clocks::new(policy.at_deadline),
             pause_guards: PauseGuards::new(verdict.local_pause_guard),
             rejoins: Rejoins::new(verdict.initial_delay),
             verdict_queues: vec![VerdictQueue::new(0); queue_count as usize],
@@ -135,19 +139,43 @@ impl<D: Detector> Observers<D> {
     /// The history of a subject that an observer watches from now on.
     #[inline(always)]
     pub(super) fn new_history(&self, observer: NodeIndex, now: Time) -> D::History {
-        self.policy.detector.start(self.clocks.local_time(observer, now))
+        self.policy.detector.start(self.facts.clocks.local_time(observer, now))
     }
 
     /// The true time since which a subject with this history is silent.
     #[inline]
     pub(super) fn silent_since(&self, observer: NodeIndex, history: &D::History) -> Time {
-        self.clocks.true_time(observer, self.policy.detector.silent_since(history))
+        self.facts.clocks.true_time(observer, self.policy.detector.silent_since(history))
     }
 
     /// The last moment at which an observer trusts a subject with this history.
     #[inline(always)]
     pub(super) fn deadline(&self, observer: NodeIndex, history: &D::History) -> Time {
-        self.clocks.deadline(observer, &self.policy.detector, history)
+        let deadline = self.policy.detector.deadline(history);
+        if self.has_plain_deadlines || deadline >= Time::AFTER_ANY_RUN {
+            return deadline;
+        }
+        self.policy.at_deadline.deadline(self.facts.clocks.true_time(observer, deadline))
+    }
+
+    /// A heartbeat as this observer measures it. A detector calculates in the local time of its
+    /// observer, so one that learns also learns the drift.
+    #[inline(always)]
+    pub(super) fn local_arrival(
+        &self,
+        observer: NodeIndex,
+        arrival: HeartbeatArrival,
+    ) -> HeartbeatArrival {
+        if self.facts.clocks.are_exact() {
+            return arrival;
+        }
+        let local = |time| self.facts.clocks.local_time(observer, time);
+        HeartbeatArrival {
+            sent: arrival.sent,
+            arrived: local(arrival.arrived),
+            counts_from: local(arrival.counts_from),
+            exchange_started: local(arrival.exchange_started),
+        }
     }
 
     /// When a suspicion that begins now is confirmed; `None` if it needs no confirmation.

@@ -35,7 +35,7 @@ impl QuietPair {
         now: Time,
     ) -> Option<QuietPair> {
         let FailureDetector { observers, node_order, .. } = detector;
-        if observers.clocks.has_drifted(pair.observer) {
+        if observers.facts.clocks.drifts(pair.observer) {
             return None; // Its histories are in local time.
         }
         let slot = detector.slot(pair)?;

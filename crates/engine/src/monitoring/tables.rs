@@ -471,21 +471,6 @@ impl<D: Detector> Tables<D> {
         }
     }
 
-    /// The speed of an observer's clock has changed. Returns when to check its table, if it has
-    /// one.
-    pub(crate) fn reschedule_check(
-        &mut self,
-        observers: &Observers<D>,
-        observer: NodeIndex,
-        now: Time,
-    ) -> Option<Time> {
-        if !self.has_table(observer) {
-            return None;
-        }
-        let earliest = self.deadlines.recalculate(observers, observer);
-        self.schedule_check(observers, observer, earliest, now)
-    }
-
     /// The entry of the subject, if the observer has a table and the subject is in it.
     pub(super) fn entry_of(&self, observers: &Observers<D>, pair: IndexPair) -> Option<usize> {
         if !self.has_table(pair.observer) || pair.observer == pair.subject {

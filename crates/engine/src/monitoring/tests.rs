@@ -3,8 +3,9 @@
 mod causes;
 
 use super::*;
+use crate::clocks::Clocks;
 use crate::outcome::run_outcome::{Cause, Outcome, WrongOpinionEnd};
-use crate::protocol::{Cluster, EntrySet, Watches};
+use crate::protocol::{Cluster, EntrySet, FaultEffect, FaultEvent, FaultTarget, Watches};
 use crate::truth::{Kill, StopReason};
 
 /// Each heartbeat sets the deadline itself.
@@ -454,7 +455,13 @@ fn an_exclusive_deadline_works_with_clock_drift() {
         let policy =
             MonitoringPolicy { at_deadline, ..policy_with(GrowingTimeout { resets: false }) };
         let mut detector = failure_detector(&policy, ONE, Watches::group(1..2, 0..1), 1);
-        detector.set_clock_rate(PAIR.observer, 2.0, at(0));
+        let drift = FaultEvent::Begin {
+            fault_id: 0,
+            target: FaultTarget::Node(NodeId(1)),
+            effect: FaultEffect::ClockDrift { ppm: 1e6 },
+        };
+        detector.observers.facts.clocks = Clocks::of(&[(at(0), drift)], &detector.node_order);
+        detector.observers.has_plain_deadlines = false;
         let mut check = detector.watch(PAIR, at(0));
         for second in 1..=4 {
             check =

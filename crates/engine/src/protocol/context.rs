@@ -46,7 +46,7 @@ pub(crate) trait Context<T: Topology + ?Sized>: NodeInfo + Watching + Deciding {
     /// The node measures the wait, `at - now()`, with its own clock. If that clock runs twice as
     /// fast, a timer for `now() + 10 s` expires after 5 s.
     fn wake_at(&mut self, at: Time, timer: T::Timer) -> Time;
-    /// Like `wake_at`, for a deadline that was calculated with [`NodeInfo::true_duration`]. A node
+    /// Like `wake_at`, for a deadline that was calculated with [`NodeInfo::end_of_wait`]. A node
     /// needs that if it compares the deadline with `now()` later.
     fn wake_at_true_time(&mut self, at: Time, timer: T::Timer) -> Time;
     /// Sets a timer that expires at `first` and then at every `interval`, until this node crashes.
@@ -78,15 +78,9 @@ pub(crate) trait NodeInfo {
     fn local_time(&self, time: Time) -> Time {
         time
     }
-    /// How fast the clock of this node runs; 1 is exact.
-    fn clock_rate(&self) -> f64 {
-        1.0
-    }
-
-    /// How long it takes until `span` has passed on the clock of this node.
-    #[inline]
-    fn true_duration(&self, span: Span) -> Span {
-        span.at_rate(self.clock_rate())
+    /// The true time at which this node has waited since `start` for so long by its own clock.
+    fn end_of_wait(&self, start: Time, wait: Span) -> Time {
+        start.saturating_add(wait)
     }
 
     /// Whether this node has begun a planned leave.

@@ -25,7 +25,6 @@ pub(super) fn check(run: &EventLoop<'_, impl FullTopology, impl Detector>) {
     assert_same("partitions", state.partitions().active_faults(), &faults.partitions);
     assert_same("degradations", state.network.active_degradations(), &faults.degradations);
     assert_same("slow nodes", run.receive_queues.active_faults(), &faults.slow_nodes);
-    assert_same("drifting clocks", state.faults.clocks.active_faults(), &faults.drifts);
     check_nodes(&state.node_states, &state.node_order, &state.facts.truth());
     for detector in &state.detectors {
         if let Some(history) = &detector.observers.consequences.history {
@@ -80,7 +79,6 @@ struct OpenFaults {
     partitions: BTreeSet<FaultId>,
     degradations: BTreeSet<FaultId>,
     slow_nodes: BTreeSet<FaultId>,
-    drifts: BTreeSet<FaultId>,
     surges: BTreeSet<FaultId>,
 }
 
@@ -92,7 +90,6 @@ impl OpenFaults {
                 FaultEffect::Partition(_) => open.partitions.insert(id),
                 FaultEffect::Degradation(_) => open.degradations.insert(id),
                 FaultEffect::SlowProcessing(_) => open.slow_nodes.insert(id),
-                FaultEffect::ClockDrift { .. } => open.drifts.insert(id),
                 FaultEffect::Surge { .. } => open.surges.insert(id),
                 _ => continue,
             };

@@ -1,14 +1,10 @@
 //! Carries out the plan of the faults, one instant at a time.
 //!
 //! Crashes, hangs, pauses and absences go to the truth, which calculates the condition of their
-//! node. The other faults change the *surroundings* of a process: its links, its clock, the speed
-//! of its machine, or its clients. Each of these has its own list of active faults.
+//! node. The other faults change the *surroundings* of a process: its links, the speed of its
+//! machine, or its clients. Each of these has its own list of active faults.
 
-use std::collections::BTreeSet;
-
-use super::clocks::DriftChange;
 use super::fault_records::add_to_history;
-use super::node_state::NodeFlag;
 use super::state::{SimulationState, all_consequences};
 use super::{EventLoop, conditions, tcp};
 use crate::event_log::{ActiveFault, Event};
@@ -22,7 +18,6 @@ use crate::protocol::{
 pub(super) fn apply_due(run: &mut EventLoop<'_, impl FullTopology, impl Detector>) {
     let now = run.state.now;
     let events = run.state.agenda.take_faults(now);
-    let mut changed_clocks = BTreeSet::new();
     let mut changes_partitions = false;
 
     // Beginnings come first, so that two faults that touch leave no gap.
@@ -45,7 +40,7 @@ pub(super) fn apply_due(run: &mut EventLoop<'_, impl FullTopology, impl Detector
             run.state.facts.truth.borrow_mut().begin_fault(node, id, effect, has_end);
         } else {
             let fault = record(&mut run.state, id, node, effect, true);
-            begin_in_surroundings(run, &fault, &mut changed_clocks);
+            begin_in_surroundings(run, &fault);
             changes_partitions |= matches!(effect, FaultEffect::Partition(_));
         }
     }
@@ -60,7 +55,7 @@ pub(super) fn apply_due(run: &mut EventLoop<'_, impl FullTopology, impl Detector
             run.state.facts.truth.borrow_mut().end_fault(node, id);
         } else {
             let fault = record(&mut run.state, id, node, effect, false);
-            end_in_surroundings(run, &fault, &mut changed_clocks);
+            end_in_surroundings(run, &fault);
             changes_partitions |= matches!(effect, FaultEffect::Partition(_));
         }
     }
@@ -69,9 +64,6 @@ pub(super) fn apply_due(run: &mut EventLoop<'_, impl FullTopology, impl Detector
         for consequences in all_consequences(&mut run.state.detectors) {
             consequences.scorer.partitions_changed(&consequences.verdicts, now);
         }
-    }
-    for node in changed_clocks {
-        follow_clock(&mut run.state, node);
     }
     run.state.facts.truth.borrow_mut().pass_time(now);
     conditions::update(run);
@@ -124,7 +116,6 @@ fn record(
 fn begin_in_surroundings(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
     fault: &ActiveFault,
-    changed_clocks: &mut BTreeSet<NodeId>,
 ) {
     let state = &mut run.state;
     match (&fault.effect, fault.node) {
@@ -144,17 +135,8 @@ fn begin_in_surroundings(
             let node_index = state.node_order.index_of(node);
             run.receive_queues.slow_down(state, node_index, fault.id, distribution)
         }
-        (&FaultEffect::ClockDrift { ppm }, Some(node)) => {
-            let node_index = state.node_order.index_of(node);
-            state.faults.clocks.change_drift(
-                node_index,
-                fault.id,
-                DriftChange::Starts { ppm },
-                state.now,
-            );
-            changed_clocks.insert(node);
-        }
-        // A surge only needs its record, from which the requests of clients follow.
+        // A surge only needs its record, from which the requests of clients follow. The clocks
+        // know their drifts in advance.
         _ => (),
     }
 }
@@ -162,7 +144,6 @@ fn begin_in_surroundings(
 fn end_in_surroundings(
     run: &mut EventLoop<'_, impl FullTopology, impl Detector>,
     fault: &ActiveFault,
-    changed_clocks: &mut BTreeSet<NodeId>,
 ) {
     let state = &mut run.state;
     match (&fault.effect, fault.node) {
@@ -178,32 +159,6 @@ fn end_in_surroundings(
             let node_index = state.node_order.index_of(node);
             run.receive_queues.end_slow_down(state, node_index, fault.id)
         }
-        (FaultEffect::ClockDrift { .. }, Some(node)) => {
-            let node_index = state.node_order.index_of(node);
-            state.faults.clocks.change_drift(node_index, fault.id, DriftChange::Ends, state.now);
-            changed_clocks.insert(node);
-        }
         _ => (),
-    }
-}
-
-/// The clock of a node has a new rate. Timers that are already set do not move.
-fn follow_clock(state: &mut SimulationState<'_, impl FullTopology, impl Detector>, node: NodeId) {
-    let node_index = state.node_order.index_of(node);
-    let rate = state.faults.clocks.rate(node_index);
-    state.node_states[node_index].set(NodeFlag::ClockDrifts, rate != 1.0);
-
-    // Deadlines follow the clock of their observer, so a check can be due earlier now.
-    let now = state.now;
-    let is_up = state.node_states[node_index].is_up();
-    for detector in &mut state.detectors {
-        for (indices, time) in detector.set_clock_rate(node_index, rate, now) {
-            state.agenda.schedule_check(detector.id, indices, Some(time));
-        }
-        // A node that is down keeps its table of heartbeats, but must not check it.
-        if is_up {
-            let check = detector.tables.reschedule_check(&detector.observers, node_index, now);
-            state.agenda.schedule_table_check(detector.id, node_index, check);
-        }
     }
 }

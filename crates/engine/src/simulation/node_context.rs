@@ -89,13 +89,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
     /// The true time at which this node has waited for `at - now` by its own clock.
     fn real_time_at(&self, at: Time) -> Time {
         let now = self.state.now;
-        // Always later than now, so that a node that wakes too early and sets the timer again makes
-        // progress.
-        if at > now {
-            (now + self.state.real_duration(self.node_index, at - now)).max(now.just_after())
-        } else {
-            at
-        }
+        if at > now { self.end_of_wait(now, at - now) } else { at }
     }
 
     fn pair(&self, subject: NodeId) -> Pair {
@@ -220,11 +214,12 @@ impl<T: FullTopology, D: Detector> NodeInfo for NodeContext<'_, '_, T, D> {
     }
 
     fn local_time(&self, time: Time) -> Time {
-        self.state.faults.clocks.local_time(self.node_index, time)
+        self.state.facts.clocks.local_time(self.node_index, time)
     }
 
-    fn clock_rate(&self) -> f64 {
-        self.state.faults.clocks.rate(self.node_index)
+    #[inline]
+    fn end_of_wait(&self, start: Time, wait: Span) -> Time {
+        self.state.facts.clocks.end_of_wait(self.node_index, start, wait)
     }
 
     fn is_leaving(&self) -> bool {

@@ -39,7 +39,7 @@ pub(crate) enum NodeFlag {
     ApplicationPaused = 8,
     /// Messages wait in a queue, because it takes time to handle them.
     QueuesMessages = 16,
-    /// The clock runs too fast or too slow.
+    /// The clock runs too fast or too slow at some time of the run.
     ClockDrifts = 32,
     /// The process can neither send nor receive. Its timers go on.
     IoBlocked = 64,

@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use hbsim_base::units::{Span, Time};
 
+use crate::clocks::Clocks;
 use crate::event_log::{EventFilter, EventLog};
 use crate::history::History;
 use crate::load::Load;
@@ -129,6 +130,7 @@ pub(super) fn run_facts(setup: &RunSetup<'_>, properties: &Properties) -> RunFac
     };
     let truth = Truth::new(cluster, properties.process, setup.startup);
     let mut facts = RunFacts::new(NodeOrder::new(cluster, rank_of), truth);
+    facts.clocks = Clocks::of(faults, &facts.node_order);
 
     // A topology may watch only a sample of the members, which stands for all.
     if properties.speed.follows_sample {

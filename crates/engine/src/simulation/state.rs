@@ -9,11 +9,10 @@
 use std::cell::Ref;
 use std::collections::BTreeMap;
 
-use hbsim_base::units::{Span, Time};
+use hbsim_base::units::Time;
 use rustc_hash::FxHashSet;
 
 use super::agenda::Agenda;
-use super::clocks::DriftingClocks;
 use super::events::{EventOf, InFlight};
 use super::node_state::{NodeFlag, NodeState};
 use super::paused_nodes::PausedNodes;
@@ -67,7 +66,6 @@ pub(super) struct ActiveFaults<'a, T: FullTopology> {
     pub by_id: BTreeMap<FaultId, (Option<NodeId>, &'a FaultEffect)>,
     /// The numbers of the faults in the plan that never end.
     pub endless: FxHashSet<u64>,
-    pub clocks: DriftingClocks,
     pub paused_processes: PausedNodes<EventOf<T>>,
     pub paused_applications: PausedNodes<EventOf<T>>,
     pub paused_io: PausedNodes<EventOf<T>>,
@@ -86,7 +84,6 @@ impl<T: FullTopology> ActiveFaults<'_, T> {
         }
         ActiveFaults {
             by_id: BTreeMap::new(),
-            clocks: DriftingClocks::default(),
             paused_processes: PausedNodes::new(),
             paused_applications: PausedNodes::new(),
             paused_io: PausedNodes::new(),
@@ -211,6 +208,12 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         };
 
         state.update_direct_delivery();
+        if !state.facts.clocks.are_exact() {
+            for node_index in (0..cluster.nodes()).map(NodeIndex) {
+                let drifts = state.facts.clocks.drifts(node_index);
+                state.node_states[node_index].set(NodeFlag::ClockDrifts, drifts);
+            }
+        }
 
         // The fast path postpones timers, which is not possible in the ring. A run that could use
         // the fast path but does not, such as one with an event log, must do without the ring, too.
@@ -381,11 +384,6 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             && self.partitions().is_empty()
             && self.setup.event_filter.is_none()
             && self.setup.load.is_none();
-    }
-
-    /// How long a span on the clock of a node takes in true time.
-    pub(super) fn real_duration(&self, node_index: NodeIndex, span: Span) -> Span {
-        span.at_rate(self.faults.clocks.rate(node_index))
     }
 
     /// The active network partitions.

@@ -309,7 +309,7 @@ impl Leader {
         let MinMax { min, max } = self.election_timeout;
         let random =
             context.random_at(RandomPurpose::ElectionDelay, context.me(), start).fraction();
-        start + context.true_duration(min + (max - min).fraction(random))
+        context.end_of_wait(start, min + (max - min).fraction(random))
     }
 
     /// Sets a timer for the election timeout, unless one expires sooner. A heartbeat exactly at the
@@ -487,16 +487,17 @@ impl Leader {
         if self.all_send() {
             // A candidate may have had its last reply an interval earlier, without having missed
             // anything.
-            return received + context.true_duration(min - self.heartbeat_schedule.interval);
+            return context.end_of_wait(received, min - self.heartbeat_schedule.interval);
         }
 
-        let end = received + context.true_duration(min);
+        let end = context.end_of_wait(received, min);
         let Some(tick) = self.tick else { return end };
         // The follower waits for its next tick. Its election timeout also ends with a tick, so that
         // deadline gives the phase of the ticks. With ticks of 100 ms, `end` at 1030 ms and the
         // deadline at 1400 ms, the next tick is at 1100 ms.
         let until_deadline = state.election_deadline.nanos().saturating_sub(end.nanos());
-        end + Span::from_nanos(until_deadline % context.true_duration(tick).nanos())
+        let true_tick = context.end_of_wait(end, tick) - end;
+        end + Span::from_nanos(until_deadline % true_tick.nanos())
     }
 
     fn become_follower(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
@@ -663,13 +664,13 @@ impl Leader {
     /// period. Others check as soon as the replies of the majority, at `replied_at`, are too old.
     fn quorum_check_time(&self, context: &impl Context<Self>, replied_at: Time, now: Time) -> Time {
         let start = if self.tick.is_some() { now } else { replied_at };
-        (start + self.quorum_period(context)).just_after()
+        context.end_of_wait(start, self.quorum_period()).just_after()
     }
 
     /// How long a leader waits for a majority. That is a tick more than the minimum election
     /// timeout of a follower, which begins between two ticks.
-    fn quorum_period(&self, context: &impl Context<Self>) -> Span {
-        context.true_duration(self.election_timeout.min + self.tick.unwrap_or_default())
+    fn quorum_period(&self) -> Span {
+        self.election_timeout.min + self.tick.unwrap_or_default()
     }
 
     /// Steps down if no majority has replied within the last `quorum_period`. For checks that the
@@ -683,7 +684,7 @@ impl Leader {
         if replied_at == ALWAYS_RECENT {
             return; // The leader is the only member.
         }
-        if context.now() > replied_at + self.quorum_period(context) {
+        if context.now() > context.end_of_wait(replied_at, self.quorum_period()) {
             self.become_follower(state, context);
         } else {
             self.schedule_quorum_check(state, context, replied_at);

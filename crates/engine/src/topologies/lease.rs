@@ -295,7 +295,7 @@ impl Lease {
         // own name, it waits for the duration of the lease.
         let duration = self.duration.unwrap_or(self.time_to_stop());
         let is_own_expired = record.holder == Some(context.me())
-            && context.now() - member.seen_at > context.true_duration(duration);
+            && context.now() > context.end_of_wait(member.seen_at, duration);
         if member.is_lease_expired || is_own_expired {
             self.acquire(member, context, record);
         } else {

@@ -344,7 +344,7 @@ fn a_breaker_and_retries_hide_a_crash_and_removed_nodes_lack_capacity() {
 /// 9.5 s. A leader that runs tries to renew after 0.5 s, and stops 5 s later by its own clock.
 #[test]
 fn a_pause_or_a_slow_clock_defeats_a_lease_and_fencing_tokens_repair_that() {
-    const SLOW_CLOCK: &str = "faults=[{kind='clock',nodes='leader',drift=-750000,at='20s'},{kind='partition',isolate='leader',at={between=['56s','60s']},for='40s'}]";
+    const SLOW_CLOCK: &str = "faults=[{kind='clock',nodes='all',drift=-750000,at='20s'},{kind='partition',isolate='leader',at={between=['56s','60s']},for='40s'}]";
     const LOCAL: &str = "clients.local_share=1";
     const TOKENS: &str = "clients.fencing_tokens=true";
     compare(&[

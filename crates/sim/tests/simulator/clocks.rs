@@ -43,3 +43,20 @@ fn the_fast_path_knows_the_clock_of_a_follower() {
         }
     }
 }
+
+/// Heartbeats are due at whole seconds, and the timeout is 3 s.
+#[test]
+fn a_timer_follows_each_change_of_its_clock() {
+    const LOSES_2_MS: &str =
+        "faults=[{kind='clock',nodes='n0',drift=-900000,at='9999ms',for='2ms'}]";
+    const LOSES_4_S: &str =
+        "faults=[{kind='clock',nodes='n0',drift=-900000,at='10.1s',for='4.5s'}]";
+    const PERIODIC: &str = "topology={kind='centralized',phase='aligned'}";
+    const DELAYED: &str = "topology={kind='centralized',phase='aligned',schedule='fixed-delay'}";
+    check_small_cluster(&[
+        (&[PERIODIC, LOSES_2_MS], "false_positives", 0.0..=0.0),
+        (&[DELAYED, LOSES_2_MS], "false_positives", 0.0..=0.0),
+        (&[PERIODIC, LOSES_4_S], "false_downtime_s", 2.04..=2.06),
+        (&[DELAYED, LOSES_4_S], "false_downtime_s", 2.04..=2.06),
+    ]);
+}

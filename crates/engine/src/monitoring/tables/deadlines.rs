@@ -92,7 +92,7 @@ impl<D: Detector> Deadlines<D> {
             Deadlines::BySubject(rows) => &mut rows[observer],
         };
 
-        let arrival = observers.clocks.local_arrival(observer, arrival);
+        let arrival = observers.local_arrival(observer, arrival);
 
         // The first heartbeat of a subject's new process begins a new history. Otherwise, a
         // detector that learns would take the downtime for an interval between heartbeats.
@@ -102,7 +102,7 @@ impl<D: Detector> Deadlines<D> {
                 if let Some(entry) = observers.facts.followed.entry_of(node)
                     && subjects.contains(entry)
                     && detector.silent_since(&row.histories[entry])
-                        < observers.clocks.local_time(observer, restarted)
+                        < observers.facts.clocks.local_time(observer, restarted)
                 {
                     row.histories[entry] = detector.start(arrival.counts_from);
                 }
@@ -194,20 +194,6 @@ impl<D: Detector> Deadlines<D> {
                 })
             }
         }
-    }
-
-    /// The speed of an observer's clock has changed. Returns its earliest deadline.
-    pub(super) fn recalculate(&mut self, observers: &Observers<D>, observer: NodeIndex) -> Time {
-        if let Deadlines::BySubject(rows) = self {
-            let Row { histories, deadlines } = &mut rows[observer];
-            for (history, deadline) in histories.iter().zip(deadlines) {
-                if *deadline != Time::NEVER {
-                    *deadline = observers.deadline(observer, history);
-                }
-            }
-        }
-        // Nothing is overdue at the start of the run, so this only finds the earliest deadline.
-        self.find_overdue(observers, observer, Time::ZERO, Overdue::Keep, |_, _| ())
     }
 }
 

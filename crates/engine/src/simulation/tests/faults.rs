@@ -232,7 +232,7 @@ fn timers_follow_the_clock_of_the_node_that_sets_them() {
         .collect();
     assert_eq!(
         seconds,
-        ["1s", "2s", "3s", "4s", "5s", "6s", "8s", "10s"],
-        "the clock runs twice as fast until 6 s"
+        ["500ms", "1.5s", "2.5s", "3.5s", "4.5s", "5.5s", "7s", "9s", "11s"],
+        "the clock runs twice as fast until 6 s, and they are due when it shows 1 s, 3 s, 5 s and so on"
     );
 }

@@ -70,7 +70,7 @@ impl Global {
         let now = context.now();
         let cluster = context.cluster();
         // A report exactly at the timeout is still in time.
-        let deadline = now + context.true_duration(config.uplink.report_timeout());
+        let deadline = context.end_of_wait(now, config.uplink.report_timeout());
         let mut regions = Vec::with_capacity(config.members_by_region.len());
         for (region_index, members) in (0..).zip(&config.members_by_region) {
             let first_coordinator =
@@ -115,7 +115,7 @@ impl Global {
         // A region has one timer. If that is set, it finds the new deadline when it expires.
         if !region.expects_report {
             region.expects_report = true;
-            let deadline = now + context.true_duration(config.uplink.report_timeout());
+            let deadline = context.end_of_wait(now, config.uplink.report_timeout());
             context.wake_at_true_time(
                 deadline.just_after(),
                 Timer::ReportTimeout(region_index as u32),
@@ -142,8 +142,7 @@ impl Global {
         region_index: u32,
     ) {
         let region = &mut self.regions[region_index as usize];
-        let deadline =
-            region.last_report_at + context.true_duration(config.uplink.report_timeout());
+        let deadline = context.end_of_wait(region.last_report_at, config.uplink.report_timeout());
         if context.now() <= deadline {
             // The deadline has not passed, usually because a report has moved it.
             context.wake_at_true_time(deadline.just_after(), Timer::ReportTimeout(region_index));

@@ -208,10 +208,8 @@ impl Failover {
         let earlier_standbys = (state.takeover_order.start..node.me().0)
             .filter(|other| state.active_node != Some(NodeId(*other)));
         let head_start = self.interval.times(earlier_standbys.count() as u64);
-        state
-            .last_announcement
-            .saturating_add(node.true_duration(self.takeover_timeout))
-            .saturating_add(node.true_duration(head_start))
+        let silent = node.end_of_wait(state.last_announcement, self.takeover_timeout);
+        node.end_of_wait(silent, head_start)
     }
 }
 

@@ -144,12 +144,13 @@ impl HeartbeatSchedule {
         };
 
         let first = context.now() + wait;
+        let due = DueTime(context.end_of_wait(context.now(), wait));
         if self.is_strict_fixed_rate() {
-            context.wake_every(first, self.interval, self.catch_up, timer(DueTime(first)));
+            context.wake_every(first, self.interval, self.catch_up, timer(due));
         } else {
-            context.wake_at(self.with_jitter(context, member, first), timer(DueTime(first)));
+            context.wake_at(self.with_jitter(context, member, first), timer(due));
         }
-        DueTime(first)
+        due
     }
 
     /// With a fixed delay, sets the next timer for a heartbeat that was complete at `end`, which
@@ -176,11 +177,15 @@ impl HeartbeatSchedule {
         DueTime(due): DueTime,
         timer: impl FnOnce(DueTime) -> T::Timer,
     ) -> DueTime {
-        let drifted = HeartbeatSchedule { interval: context.true_duration(self.interval), ..*self };
-        let next = match self.schedule {
-            IntervalMode::FixedRate => drifted.jittered_interval().next_due(due, context.now()),
-            IntervalMode::FixedDelay => context.now() + drifted.interval,
+        let start = match self.schedule {
+            IntervalMode::FixedRate => due,
+            IntervalMode::FixedDelay => context.now(),
         };
+        let mut next = context.end_of_wait(start, self.interval);
+        let drifted = HeartbeatSchedule { interval: next - start, ..*self };
+        if self.schedule == IntervalMode::FixedRate {
+            next = drifted.jittered_interval().next_due(due, context.now());
+        }
         context.wake_at_true_time(drifted.with_jitter(context, member, next), timer(DueTime(next)));
         DueTime(next)
     }

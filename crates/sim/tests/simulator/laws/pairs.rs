@@ -87,6 +87,7 @@ fn can_have(topology: &str, target: &str, kind: Kind) -> bool {
     match kind {
         Kind::Leave => is_member && !has_fixed_members,
         Kind::Hang | Kind::Stall => is_member,
+        Kind::Clock => target != "leader",
         _ => true,
     }
 }
