@@ -240,9 +240,14 @@ impl<D: Detector> FailureDetector<D> {
         }
 
         let counts_from = self.observers.counts_from(pair.observer, sent, now);
-        let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
+        let arrival = HeartbeatArrival {
+            sent: self.observers.facts.clocks.local_time(pair.subject, sent),
+            arrived: now,
+            counts_from,
+            exchange_started,
+        };
         let arrival = self.observers.local_arrival(pair.observer, arrival);
-        if !self.record_heartbeat(pair, slot, channel, arrival) {
+        if !self.record_heartbeat(pair, slot, channel, sent, arrival) {
             return None;
         }
 
@@ -271,16 +276,16 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// Passes a heartbeat to the detector. Returns false instead if a newer heartbeat, or the close
-    /// of the connection, has overtaken it.
+    /// of the connection, has overtaken it. `sent` is the true time, and `arrival` has local times.
     #[inline(always)]
     fn record_heartbeat(
         &mut self,
         pair: IndexPair,
         slot: usize,
         channel: u8,
+        sent: Time,
         arrival: HeartbeatArrival,
     ) -> bool {
-        let sent = arrival.sent;
         let detector = &self.observers.policy.detector;
         // The lookup takes time, so it is only made for detectors that need it. For the others,
         // `Time::ZERO` says that the subject has never restarted.
@@ -299,7 +304,7 @@ impl<D: Detector> FailureDetector<D> {
             }
             // A newer heartbeat only makes this one useless if it came on the same channel.
             let counts =
-                channels.heartbeat_received(detector, slot, channel, last_started, arrival);
+                channels.heartbeat_received(detector, slot, channel, last_started, sent, arrival);
             if counts && !subject.is_overtaken(sent) {
                 subject.hear(sent);
             }

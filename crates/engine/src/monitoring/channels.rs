@@ -72,24 +72,25 @@ impl<H> Channels<H> {
         slot: usize,
         channel_number: u8,
         subject_started: Time,
+        sent: Time,
         arrival: HeartbeatArrival,
     ) -> bool {
         let channel = &mut self.states[slot * self.channel_count + usize::from(channel_number)];
         if let Some(newest) = channel.newest_sent {
-            if arrival.sent <= newest {
+            if sent <= newest {
                 // A newer heartbeat has overtaken this one.
                 return false;
             }
             if detector.resets_after_restart()
                 && newest < subject_started
-                && arrival.sent >= subject_started
+                && sent >= subject_started
             {
                 // The first heartbeat after a restart. The downtime must not count as an interval.
                 channel.history = detector.start(arrival.counts_from);
             }
         }
 
-        channel.newest_sent = Some(arrival.sent);
+        channel.newest_sent = Some(sent);
         detector.heartbeat_received(&mut channel.history, arrival);
         true
     }
@@ -157,7 +158,14 @@ mod tests {
                 counts_from: arrived,
                 exchange_started: arrived,
             };
-            assert!(channels.heartbeat_received(detector, 0, channel, Time::ZERO, arrival));
+            assert!(channels.heartbeat_received(
+                detector,
+                0,
+                channel,
+                Time::ZERO,
+                arrival.sent,
+                arrival
+            ));
         }
         channels.deadline(0, |last| at_deadline.deadline(detector.deadline(last)))
     }

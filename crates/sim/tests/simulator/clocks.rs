@@ -60,3 +60,17 @@ fn a_timer_follows_each_change_of_its_clock() {
         (&[DELAYED, LOSES_4_S], "false_downtime_s", 2.04..=2.06),
     ]);
 }
+
+/// No heartbeat is late here, whether the node sets the pace or its monitor.
+#[test]
+fn a_fast_clock_does_not_confuse_the_numbers_of_heartbeats() {
+    const CHEN: &str = "detector={kind='chen',margin='200ms',window=10}";
+    const FAST_NODE: &str = "faults=[{kind='clock',nodes='n0',drift=80000,at='0s'}]";
+    const FAST_MONITOR: &str = "faults=[{kind='clock',nodes='m0',drift=80000,at='0s'}]";
+    const PULL: &str = "topology={kind='pull'}";
+    check_small_cluster(&[
+        (&[CHEN, FAST_NODE], "false_positives", 0.0..=0.0),
+        (&[CHEN, FAST_NODE, PULL], "false_positives", 0.0..=0.0),
+        (&[CHEN, FAST_MONITOR, PULL], "false_positives", 0.0..=0.0),
+    ]);
+}
