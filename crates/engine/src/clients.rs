@@ -32,6 +32,7 @@ use serde::{Deserialize, Serialize};
 use crate::history::History;
 use crate::latencies::LatencyDistribution;
 use crate::load::Backlogs;
+use crate::network::BurstLoss;
 use crate::protocol::Cluster;
 pub use actions::Actions;
 pub use backlog::Collapse;
@@ -175,8 +176,13 @@ impl Clients {
     }
 
     /// The links of these clients in a network with this latency and packet loss.
-    pub fn links(&self, latency: &LatencyDistribution, loss: f64) -> Links {
-        Links::new(latency, loss, self.timeout)
+    pub fn links(
+        &self,
+        latency: &LatencyDistribution,
+        loss: f64,
+        bursts: Option<BurstLoss>,
+    ) -> Links {
+        Links::new(latency, loss, bursts, self.timeout)
     }
 
     /// The backlogs at the beginning of a run.

@@ -334,7 +334,8 @@ impl Scenario {
     /// The links between clients and nodes. Clients are in no region and on no special link, so
     /// they get the defaults of `[network]`.
     pub(crate) fn links_of(&self, clients: Clients) -> Links {
-        clients.links(&self.network.default.latency, self.network.default.packet_loss())
+        let usual = &self.network.default;
+        clients.links(&usual.latency, usual.loss, usual.bursts)
     }
 
     /// The time after its start in which a node does not work yet, or is not checked.

@@ -16,8 +16,8 @@ use super::periods::{Periods, overlap, without_last};
 use super::timeline::FOREVER;
 use crate::history::{History, Status};
 use crate::latencies::LatencyDistribution;
-use crate::network::LinkQuality;
 use crate::network::tcp::{default_rto, retransmission_timeout};
+use crate::network::{BurstLoss, LinkQuality};
 use crate::protocol::{Degradation, DegradedLinks, Latency, NodeId};
 
 /// Linux gives up after this many retransmissions (`tcp_retries2`).
@@ -91,6 +91,7 @@ pub struct Links {
     /// The latency and the packet loss of the network, to which a degradation adds.
     latency: LatencyDistribution,
     loss: f64,
+    bursts: Option<BurstLoss>,
     /// What happens to attempts without any fault.
     pub(super) usual: FailureShares,
     timeout: Span,
@@ -99,10 +100,16 @@ pub struct Links {
 }
 
 impl Links {
-    pub(super) fn new(latency: &LatencyDistribution, loss: f64, timeout: Span) -> Links {
+    pub(super) fn new(
+        latency: &LatencyDistribution,
+        loss: f64,
+        bursts: Option<BurstLoss>,
+        timeout: Span,
+    ) -> Links {
         let mut links = Links {
             latency: latency.clone(),
             loss,
+            bursts,
             usual: FailureShares::default(),
             timeout,
             cached_shares: None,
@@ -221,18 +228,33 @@ impl Links {
     /// How late each transmission of a packet is, and the chance that it is the first to arrive.
     fn transmissions(&self, quality: LinkQuality, round_trip: Span) -> Vec<(Span, f64)> {
         let loss = quality.loss(self.loss);
+        let loss_good = self.bursts.map_or(loss, |bursts| either(loss, bursts.loss_good));
+        let loss_bad = self.bursts.map_or(loss, |bursts| either(loss, bursts.loss_bad));
         let rto = default_rto(round_trip);
 
         let mut transmissions = Vec::new();
         let mut delay = Span::ZERO;
-        let mut chance = 1.0 - loss;
+        // The chances that all transmissions so far were lost, and the link is now good or bad. A
+        // retransmission often meets the same burst, so the mean loss would be far too optimistic.
+        let share_bad = self.bursts.map_or(0.0, |bursts| bursts.share_bad());
+        let mut good = 1.0 - share_bad;
+        let mut bad = share_bad;
         for retransmissions in 0..=MOST_RETRANSMISSIONS {
-            if delay > self.timeout || chance == 0.0 {
+            if delay > self.timeout || good + bad == 0.0 {
                 break;
             }
-            transmissions.push((delay, chance));
-            delay += retransmission_timeout(rto, retransmissions);
-            chance *= loss;
+            transmissions.push((delay, good * (1.0 - loss_good) + bad * (1.0 - loss_bad)));
+            good *= loss_good;
+            bad *= loss_bad;
+
+            let wait = retransmission_timeout(rto, retransmissions);
+            delay += wait;
+            if let Some(bursts) = self.bursts {
+                let drawn_anew = 1.0 - libm::exp(-bursts.draws_per_s() * wait.seconds());
+                let healed = drawn_anew * (bad - share_bad * (good + bad));
+                good += healed;
+                bad -= healed;
+            }
         }
         transmissions
     }

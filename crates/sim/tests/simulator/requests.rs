@@ -385,3 +385,15 @@ fn a_fenced_machine_stays_off_after_a_leave() {
         13990.0..=14010.0,
     )]);
 }
+
+/// Each direction is bad for 3 of 93 s. Of the bursts that a packet meets, 76 % outlast its three
+/// retransmissions, so 4.8 % of the 30,000 requests fail. Bursts of 3 ms act like independent loss.
+#[test]
+fn a_long_burst_also_loses_the_retransmissions_of_a_request() {
+    const LONG: &str = "network.bursts={mean_good='90s',mean_bad='3s'}";
+    const SHORT: &str = "network.bursts={mean_good='90ms',mean_bad='3ms'}";
+    check_small_cluster(&[
+        (&[CLIENTS, BLIND, LONG], "failed_requests", 1430.0..=1470.0),
+        (&[CLIENTS, BLIND, SHORT], "failed_requests", 0.12..=0.14),
+    ]);
+}
