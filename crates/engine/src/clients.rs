@@ -57,7 +57,7 @@ hbsim_base::table! {
         /// after each timeout.
         pub retries: u32 = default(0).at_most(100),
         /// A circuit breaker for each node.
-        breaker: Option<Breaker> = optional(),
+        pub breaker: Option<Breaker> = optional(),
         /// How long clients need to learn that a node is out of service, or that another one leads.
         learn_after: Span = default(Span::ZERO),
         /// The request rate that one node can serve. Further requests fail, unless the node has a
@@ -91,7 +91,7 @@ hbsim_base::table! {
 hbsim_base::table! {
     /// Clients stop using a node whose requests fail, without waiting for a verdict.
     #[derive(Copy)]
-    struct Breaker {
+    pub struct Breaker {
         /// The circuit breaker opens after this many failed requests in a row.
         pub failures: u32 = default(5).at_least(1),
         /// How long the circuit breaker stays open. It then lets one request through, and closes if

@@ -150,6 +150,18 @@ impl FaultConfig {
             || self.longest_replayed(ReplayKind::Loss).is_some()
     }
 
+    /// How many nodes it can affect at once so that only some requests of clients fail there.
+    pub fn partly_reachable_nodes(&self, cluster: Cluster) -> u32 {
+        match self {
+            FaultConfig::Degrade(Degrade { nodes: Some(nodes), channel: None, loss, .. })
+                if *loss < 1.0 && self.can_hit_below(cluster.members, cluster) =>
+            {
+                nodes.size(&cluster)
+            }
+            _ => 0,
+        }
+    }
+
     /// Whether it is a crash, and no other kind of failure.
     pub fn is_crash(&self) -> bool {
         matches!(self, FaultConfig::Crash(_))

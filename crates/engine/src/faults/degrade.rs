@@ -22,7 +22,7 @@ hbsim_base::table! {
         pub(super) links: Option<Links> = optional().such_as("{ from = \"n0..n4\", to = \"m0\" }"),
         /// Limits the fault to one channel of the network. Without `nodes` and `links`, all links
         /// of that channel are affected.
-        channel: Option<Channel> = optional().such_as("backup").or("all channels"),
+        pub(super) channel: Option<Channel> = optional().such_as("backup").or("all channels"),
         /// The probability that a message is lost, in addition to the loss in `[network]`.
         pub(super) loss: f64 = default(0.0).between(0, 1).such_as("0.2"),
         /// The factor by which the latency grows.

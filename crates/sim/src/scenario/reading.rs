@@ -168,6 +168,7 @@ pub(super) fn read_scenario(
     };
     if !table.has_errors() {
         check_jitter(&scenario, table);
+        check_breakers(&scenario, table);
         check_connection_per_request(&scenario, table);
         set_lease_duration(&mut scenario);
         check_lease_duration(&scenario, table);
@@ -220,6 +221,21 @@ fn check_jitter(scenario: &Scenario, table: &TableReader<'_>) {
             format!("with so much jitter, the detector \"{kind}\" would miscount the heartbeats");
         let help = format!("write at most jitter = [-{limit}, {limit}], or use another detector");
         table.report("topology.jitter", reason, help);
+    }
+}
+
+/// The breaker of a degraded node opens and closes after its mean times. Several would do so in
+/// step, and so leave no node in service far more often than real ones.
+fn check_breakers(scenario: &Scenario, table: &TableReader<'_>) {
+    if scenario.clients.is_none_or(|clients| clients.breaker.is_none()) {
+        return;
+    }
+    let cluster = scenario.cluster();
+    let degraded = scenario.own_faults().iter().map(|fault| fault.partly_reachable_nodes(cluster));
+    if degraded.fold(0, u32::saturating_add).min(cluster.members) > 1 {
+        let reason = "circuit breakers are only simulated with one degraded node";
+        let help = "keep one fault of the kind \"degrade\" for one node, or delete breaker";
+        table.report("clients.breaker", reason, help);
     }
 }
 

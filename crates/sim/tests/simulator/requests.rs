@@ -49,6 +49,7 @@ fn a_breaker_stays_open_after_a_degradation_until_its_next_trial() {
                 CLIENTS,
                 BLIND,
                 BREAKER,
+                "cluster.nodes=1",
                 "faults=[{kind='degrade',nodes='all',at='60s',for='5s',loss=0.999}]",
             ],
             "failed_requests",
