@@ -11,7 +11,7 @@
 use hbsim_base::error::Error;
 use hbsim_base::statistics::{self, Bounds, ENOUGH_RUNS};
 use hbsim_base::units::{Span, Time};
-use hbsim_sim::model::{FaultConfig, FaultTarget};
+use hbsim_sim::model::{DetectionModel, DetectorKind, FaultConfig, FaultTarget};
 use hbsim_sim::results::{DetectedBy, EngineOutput, Statistic, Status};
 use serde::{Deserialize, Serialize};
 
@@ -121,7 +121,11 @@ impl Measurement<'_> {
         thresholds: &[f64],
     ) -> Result<Detection, Error> {
         let simulate = |id| {
-            self.detection_times(Run::new(&self.trials, id, self.long_wait(), &self.recurring))
+            let mut run = Run::new(&self.trials, id, self.long_wait(), &self.recurring);
+            if self.waits_for_late_ticks() {
+                run.shift_clocks();
+            }
+            self.detection_times(run)
         };
         let per_run = self.trials.trials_per_run(&self.role);
         let batch = self.trials.effort.batch_size(statistic);
@@ -179,6 +183,25 @@ impl Measurement<'_> {
             }
         }
         Ok(times)
+    }
+
+    /// Watchdogs that start together also tick together, until restarts spread them. A verdict
+    /// that needs most observers then takes longer, and the trials must show that slower case.
+    fn waits_for_late_ticks(&self) -> bool {
+        let scenario = self.trials.scenario;
+        let DetectionModel::Observers { observers, quorum, .. } =
+            scenario.topology_model().detection
+        else {
+            return false;
+        };
+        let needed = match self.detected_by {
+            DetectedBy::Authority => quorum,
+            DetectedBy::First => 1,
+            DetectedBy::Majority => observers / 2 + 1,
+            DetectedBy::All => observers,
+        };
+        let counts_ticks = matches!(&scenario.detector.kind, DetectorKind::Misses(misses) if misses.counts_ticks());
+        counts_ticks && 2 * needed > observers + 1
     }
 
     fn long_wait(&self) -> f64 {

@@ -15,7 +15,7 @@ use std::ops::Range;
 use hbsim_base::error::Error;
 use hbsim_base::units::{Span, Time};
 use hbsim_sim::model::{
-    FaultConfig, FaultEffect, FaultEvent, FaultTarget, Network, Random, RandomPurpose,
+    FaultConfig, FaultEffect, FaultEvent, FaultTarget, Network, NodeId, Random, RandomPurpose,
     RandomStreams, Replay, RestartPolicy, plan_all,
 };
 use hbsim_sim::results::EngineOutput;
@@ -97,6 +97,24 @@ impl<'a> Run<'a> {
         run.network = run.network.without_loss();
         run.planned.retain(|(_, event)| !event.begins_chance_loss());
         run
+    }
+
+    /// Lets each clock gain a random part of a heartbeat interval at the beginning, so that the
+    /// watchdogs of the observers no longer tick together.
+    pub(super) fn shift_clocks(&mut self) {
+        /// Far from the ids of both the planned and the injected faults.
+        const FIRST_ID: u64 = u64::MAX / 4;
+        /// So slowly that no heartbeat seems late. It takes at most ten intervals, as a warm-up does.
+        const GAIN_PER_S: f64 = 0.1;
+
+        for node in 0..self.trials.scenario.cluster().nodes() {
+            let fault_id = FIRST_ID + u64::from(node);
+            let target = FaultTarget::Node(NodeId(node));
+            let effect = FaultEffect::ClockDrift { ppm: GAIN_PER_S * 1e6 };
+            let end = time_in_run(self.random.fraction() * self.trials.scale.gap / GAIN_PER_S);
+            self.planned.push((Time::ZERO, FaultEvent::Begin { fault_id, target, effect }));
+            self.planned.push((end, FaultEvent::End { fault_id }));
+        }
     }
 
     /// Gives the fault to `count` nodes that are far apart, each in a phase of its own.

@@ -213,3 +213,13 @@ fn settings_are_only_changed_if_that_is_needed_and_helps() {
         "Your settings meet the goal",
     );
 }
+
+/// Plain runs detect a crash after 2 s while the watchdogs tick together, and after 2.29 s once
+/// restarts have spread them.
+#[test]
+fn trials_allow_for_watchdogs_that_tick_at_different_times() {
+    const THREE_VOTES: &str = "cluster.nodes = 4\n\
+        topology = { kind = 'peers', interval = '1s', quorum = 3 }\n\
+        detector = { kind = 'misses', misses = 2, count_by = 'ticks' }";
+    assert_answer(THREE_VOTES, "tune - --in quiet --detect mean<2.15s", 0, "Use ");
+}
