@@ -21,10 +21,11 @@ def expect(
 
 
 def interval_and_timeout(lesson: SimpleNamespace) -> None:
-    expect(len(lesson.detections), about=1000)
+    detections = lesson.first.tables["detections"]
+    expect(len(detections), about=1000)
     expect(lesson.mean, about=12.6, within=0.1)
-    expect(lesson.detections.detection_s.min(), between=(10.1, 10.2))
-    expect(lesson.detections.detection_s.max(), between=(15.0, 15.1))
+    expect(detections.detection_s.min(), between=(10.1, 10.2))
+    expect(detections.detection_s.max(), between=(15.0, 15.1))
     expect(lesson.first.detection_s_p99.item(), about=15.05, within=0.05)
 
     expect(lesson.ticks.detection_s_mean.item(), about=15.1, within=0.25)
@@ -118,11 +119,11 @@ def pauses_and_partitions(lesson: SimpleNamespace) -> None:
     expect(lesson.monitor.false_positives.iloc[0] / 20 / 6, about=47, within=2)  # 20 runs with 6 pauses each
     expect(2.5 + 1, about=3.5)
 
-    by = lesson.downtime.set_index(["rule", "column"]).per_run
-    expect(by["each node decides", "false_downtime_s"], about=288, within=3)
-    expect(by["each node decides", "split_brain_s"], about=57.6, within=0.5)
-    expect(by["quorum of three", "false_downtime_s"], about=115, within=2)
-    expect(by["quorum of three", "split_brain_s"], between=(0, 0.5))
+    by = lesson.per_partition.loc
+    expect(by[1, "false_downtime_s"], about=288, within=3)
+    expect(by[1, "split_brain_s"], about=57.6, within=0.5)
+    expect(by[3, "false_downtime_s"], about=115, within=2)
+    expect(by[3, "split_brain_s"], between=(0, 0.5))
     expect(5 * 57.5, about=288, within=1)
     expect(2 * 57.5, about=115, within=0.1)
 
