@@ -14,8 +14,6 @@ const PICTURES = "../../docs/pictures";
 const PAGE = pathToFileURL("dist/playground.html");
 /** The data centre that is cut off causes false positives, beside the detection of the crash. */
 const RACE = `${PAGE}#/learn?figure=race&answer=1&set=nodes=500&set=fault=cut-off&embed=1`;
-/** The interval and the timeout of the first example in the README. */
-const GAPS = `${PAGE}#/learn?figure=gaps&answer=1&set=timeout=3.5&set=cause=loss&embed=1`;
 /** The figures of the essay are as wide as a page of the repository. */
 const ESSAY_VIEWPORT = { width: 900, height: 900 };
 /** The size that previews of links have. */
@@ -72,14 +70,6 @@ for (const { name } of FIGURES) {
   await figure.screenshot({ path: join(PICTURES, `essay/${name}.png`) });
 }
 writeFileSync("../../docs/essay.md", essayAsMarkdown());
-
-const gaps = await browser.newPage({ viewport: ESSAY_VIEWPORT, reducedMotion: "reduce" });
-await gaps.goto(GAPS);
-// In a picture, the timeout cannot be dragged.
-await gaps.locator(".fresh .handle text").evaluate((label) => {
-  label.textContent = label.textContent.replace(/[‹›]/g, "");
-});
-await gaps.locator(".histogram").screenshot({ path: join(PICTURES, "gaps.png") });
 
 function hbsim(command: string) {
   const options = ["--quiet", "--release", "--manifest-path", resolve("../../Cargo.toml")];

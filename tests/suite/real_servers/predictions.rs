@@ -61,6 +61,55 @@ impl Scores {
     }
 }
 
+/// A row of `comparison.csv`.
+#[derive(serde::Deserialize)]
+struct Row {
+    metric: String,
+    real: f64,
+    predicted: Option<f64>,
+    agreed: Option<bool>,
+}
+
+#[test]
+fn the_readme_states_the_error_of_the_predictions() {
+    /// A closed connection is noticed within this time, so a relative error would mean nothing.
+    const INSTANT_S: f64 = 0.1;
+
+    let mut errors = Vec::new();
+    let mut within_a_tenth = Score::default();
+    let mut instant = Score::default();
+    let mut worst_for_instant = 0.0_f64;
+    let mut false_positives = Score::default();
+    for Row { metric, real, predicted, agreed } in read_rows(&file("comparison.csv")) {
+        let Some(predicted) = predicted else { continue };
+        if metric.starts_with("share") {
+            false_positives.count(agreed);
+        } else if metric == "mean" && real <= INSTANT_S {
+            instant.count(Some(predicted <= INSTANT_S));
+            worst_for_instant = worst_for_instant.max(predicted);
+        } else if metric == "mean" {
+            let error = (predicted / real - 1.0).abs();
+            within_a_tenth.count(Some(error <= 0.1));
+            errors.push(error);
+        }
+    }
+    errors.sort_by(f64::total_cmp);
+    let median = 100.0 * errors[errors.len() / 2];
+
+    let readme =
+        fs::read_to_string(project().join("README.md")).expect("it exists").replace('\n', " ");
+    for claim in [
+        format!("{within_a_tenth} mean detection times were within 10 %"),
+        format!("the median error was {median:.1} %"),
+        format!("the median error of a detection time was {median:.1} %"),
+        format!("leaves out {} nearly instant detections", instant.all),
+        format!("predicted {}, but for Ceph it said {worst_for_instant:.1} s", instant.agree),
+        format!("{false_positives} predictions of how often a fault evicts a node"),
+    ] {
+        assert!(readme.contains(&claim), "README.md must say: {claim}");
+    }
+}
+
 /// `SNAPSHOTS=overwrite` adds the predictions for a new experiment. A recommendation is a
 /// promise, and needs none.
 #[test]
