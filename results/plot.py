@@ -6,6 +6,7 @@ from pathlib import Path
 import pandas as pd
 from matplotlib import pyplot
 from matplotlib.axes import Axes
+from matplotlib.colors import LogNorm
 from matplotlib.figure import Figure
 from matplotlib.ticker import EngFormatter, NullFormatter, StrMethodFormatter
 
@@ -34,16 +35,24 @@ pyplot.rcParams.update(
 )
 
 
-def draw_curves() -> None:
-    curves = pd.read_csv(RESULTS / "topology-curves/summary.csv")
-    figure, axes = pyplot.subplots(figsize=(7, 4))
-    for topology, points in curves.groupby("topology", sort=False):
-        axes.plot(points.detection_s_p50, points.false_positives_per_run, label=topology, **STYLES[str(topology)])
-    axes.set(title="With one short partition, waiting longer helps SWIM least", yscale="log", xlim=0)
-    axes.set(xlabel="median detection time (s)", ylabel="false positives per run")
-    axes.yaxis.set_major_formatter(PLAIN_NUMBER)
-    axes.legend()
-    save(figure, "topologies/curves.png")
+def draw_grid() -> None:
+    cells = pd.read_csv(RESULTS / "interval-timeout/summary.csv")
+    rates = cells.pivot(index="interval_s", columns="timeout_s", values="false_positives_per_node_day")
+    scale = LogNorm(vmin=rates[rates > 0].min(axis=None), vmax=rates.max(axis=None))
+
+    figure, axes = pyplot.subplots(figsize=(8, 4.4))
+    axes.imshow(rates.clip(lower=scale.vmin), norm=scale, cmap="YlOrRd", aspect="auto", alpha=0.7)
+    for row, values in enumerate(rates.to_numpy()):
+        for column, rate in enumerate(values):
+            if pd.notna(rate):
+                axes.text(column, row, rounded(rate, digits=2), ha="center", va="center")
+    axes.set_xticks(range(len(rates.columns)), [f"{timeout:g} s" for timeout in rates.columns])
+    axes.set_yticks(range(len(rates.index)), [f"{interval:g} s" for interval in rates.index])
+    axes.set(xlabel="timeout", ylabel="heartbeat interval")
+    axes.set_title("false positives per node per day", fontsize="medium", weight="normal")
+    axes.grid(False)
+    headline(figure, "Fit four heartbeats into the timeout; then only a longer timeout helps much")
+    save(figure, "interval-timeout/grid.png")
 
 
 def draw_columns() -> None:
@@ -51,23 +60,21 @@ def draw_columns() -> None:
     columns = {
         "mean detection time (s)": rows.detected_s_mean,
         "false positives per run": rows.false_positives_per_run,
-        "wrong opinions per run": rows.wrong_opinions / rows.replications,
         "messages per second": rows.messages_per_s,
         "kB per second": rows.bytes_per_s / 1000,
-        "extra nodes": rows.extra_nodes,
         "busiest node: messages per s": rows.busiest_node_messages_per_s,
-        "undetected if one node dies (%)": 100 * rows.undetected_share_without_worst_node,
+        "% missed if one node is lost": 100 * rows.undetected_share_without_worst_node,
     }
-    figure, panels = pyplot.subplots(2, 4, figsize=(11.5, 4), sharey=True)
+    figure, panels = pyplot.subplots(2, 3, figsize=(10, 4), sharey=True)
     for axes, (title, values) in zip(panels.flat, columns.items()):
         bars = axes.barh(rows.index, values, color=[STYLES[topology]["color"] for topology in rows.index])
-        axes.bar_label(bars, fmt=lambda value: f"{float(f'{value:.3g}'):,g}", padding=3)
+        axes.bar_label(bars, fmt=rounded, padding=3)
         axes.set_title(title, fontsize="medium")
         axes.set(xticks=[], xlim=(0, 1.25 * values.max()))
         axes.grid(False)
         axes.spines.bottom.set_visible(False)
     panels[0, 0].invert_yaxis()
-    figure.suptitle("Shorter is better, and no topology is short everywhere", x=0.01, ha="left", weight="bold")
+    headline(figure, "A hierarchy spreads the load; gossip needs no special node, but pays with time and traffic")
     save(figure, "topologies/columns.png")
 
 
@@ -112,12 +119,13 @@ def draw_overload(cells: pd.DataFrame) -> None:
     }
     for name, (applies, marker, colour) in states.items():
         axes.scatter(cells.nodes[applies], cells.case[applies], label=name, marker=marker, color=colour, s=70, zorder=2)
-    axes.set(title="Limits: the time for a message, and its size", xlabel="nodes", xscale="log")
+    axes.set(xlabel="nodes", xscale="log")
     axes.set_xticks(cells.nodes.unique())
     axes.xaxis.set_major_formatter(PLAIN_NUMBER)
     axes.xaxis.set_minor_formatter(NullFormatter())
     axes.invert_yaxis()
     figure.legend(loc="outside lower center", ncols=len(states))
+    headline(figure, "Monitors run out of time, and gossip outgrows UDP")
     save(figure, "cluster-size/overload.png")
 
 
@@ -142,17 +150,44 @@ def draw_data_centres() -> None:
         axes.grid(False)
         axes.spines.bottom.set_visible(False)
     panels[0].invert_yaxis()
-    figure.suptitle(
-        "A design that detects a destroyed region also evicts one that is cut off", x=0.01, ha="left", weight="bold"
-    )
+    headline(figure, "A design that detects a destroyed region also evicts one that is cut off")
     save(figure, "three-data-centres/faults.png")
+
+
+def draw_detectors() -> None:
+    cells = pd.read_csv(RESULTS / "detectors/summary.csv")
+    cells = cells.assign(detector=cells.detector_kind + (", " + cells.distribution).fillna(""))
+    times = cells[cells.case == "GC pauses"].set_index("detector").detection_s_mean.sort_values()
+    rates = cells.pivot(index="detector", columns="case", values="false_positives_per_run").loc[times.index]
+
+    figure, (detection, pauses, bursts) = pyplot.subplots(1, 3, figsize=(10, 3.6), sharey=True)
+    detection.bar_label(detection.barh(times.index, times, color="#0072B2"), fmt="%.1f s", padding=3)
+    detection.set(xlabel="mean detection time, with GC pauses", xlim=(0, 1.25 * times.max()))
+    for axes, case in [(pauses, "GC pauses"), (bursts, "bursts")]:
+        axes.bar_label(axes.barh(rates.index, rates[case], color="#D55E00"), fmt=rounded, padding=3)
+        axes.set(xlabel=f"false positives per run, with {case}", xscale="log", xlim=(0.01, 200_000))
+        axes.xaxis.set_major_formatter(PLAIN_NUMBER)
+    for axes in figure.axes:
+        axes.grid(False)
+    detection.invert_yaxis()
+    headline(figure, "A detector only has far fewer false positives than a timeout if it waits longer")
+    save(figure, "detectors/detectors.png")
+
+
+def rounded(value: float, digits: int = 3) -> str:
+    return f"{float(f'{value:.{digits}g}'):,g}"
+
+
+def headline(figure: Figure, answer: str) -> None:
+    figure.suptitle(answer, x=0.01, ha="left", weight="bold")
 
 
 def save(figure: Figure, name: str) -> None:
     figure.savefig(RESULTS / name, dpi=120, metadata={"Software": None})
 
 
-draw_curves()
+draw_grid()
 draw_columns()
 draw_size()
 draw_data_centres()
+draw_detectors()

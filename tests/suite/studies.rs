@@ -18,7 +18,7 @@ use crate::program::{hbsim_ok, scratch, utf8};
 const UNPUBLISHED: [&str; 4] = ["manifest.toml", "records.bin", "runs.csv", "scenarios"];
 
 /// These take ten times as long as all others together, so only an exhaustive check repeats them.
-const LARGE: [&str; 2] = ["cluster-size", "topology-curves"];
+const LARGE: [&str; 2] = ["cluster-size", "topologies"];
 
 /// Whether a file shows or explains the results, and so is not written by the command.
 fn is_presentation(name: &str) -> bool {
@@ -28,7 +28,7 @@ fn is_presentation(name: &str) -> bool {
 /// The folders of the studies with their commands.
 fn studies() -> Vec<(String, String)> {
     let page = fs::read_to_string(project().join("results/README.md")).expect("the document");
-    let code = page.split('`').skip(1).step_by(2).filter(|code| code.starts_with("hbsim "));
+    let code = page.lines().filter(|line| line.starts_with("hbsim "));
     let study = |command: &str| {
         let (_, folder) = command.split_once("--out results/")?;
         Some((folder.split_whitespace().next()?.to_owned(), command.to_owned()))
