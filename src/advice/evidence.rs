@@ -75,6 +75,14 @@ pub(super) fn reason_for_no_verdict(scenario: &Scenario, goals: &Goals) -> Optio
         ));
     }
 
+    if goals.names_fault(NodeFault::Slow) && scenario.next_request_ends_wait() {
+        return Some(
+            "A long delay is not simulated here, because each heartbeat closes the connection of \
+             the last one. Write network.connection = \"lasting\""
+                .into(),
+        );
+    }
+
     let matters = |affects| match affects {
         Affected::Nothing | Affected::Recovery => false,
         Affected::Outage => is_about(NodeFault::Outage) || is_about(NodeFault::Slow),

@@ -535,7 +535,7 @@ impl Scenario {
 
     /// Whether each heartbeat has its own connection, which no stated timeout closes before the next
     /// heartbeat does.
-    pub(crate) fn next_request_ends_wait(&self) -> bool {
+    pub fn next_request_ends_wait(&self) -> bool {
         self.network.connections().is_per_request
             && !matches!(self.topology, TopologyConfig::Lease(_))
             && (self.heartbeat_timing().probe_timeout.is_none() || self.waits_for_any_reply())

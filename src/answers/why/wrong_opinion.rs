@@ -488,6 +488,10 @@ impl Investigation<'_> {
                     new one was ready."
                 .to_owned();
         }
+        if !dropped.is_empty() && context.scenario.next_request_ends_wait() {
+            return "A heartbeat was still on its way when the next one closed its connection."
+                .to_owned();
+        }
 
         // A message may still have been on its way when the subject was suspected. Where the
         // subject only replies, that can also be the request.

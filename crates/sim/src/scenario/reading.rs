@@ -253,11 +253,18 @@ fn check_connection_per_request(scenario: &Scenario, table: &TableReader<'_>) {
         }
     }
 
+    // A log only delays what the node sends.
+    let replayed = scenario.faults.iter().filter_map(|fault| match fault {
+        FaultConfig::Replay(replay) => replay.highest_latency(),
+        _ => None,
+    });
+    let replayed = replayed.max().unwrap_or_default();
+
     let model = scenario.topology_model();
-    let handshake = if scenario.has_handshakes() { round_trip } else { Span::ZERO };
+    let handshake = if scenario.has_handshakes() { round_trip + replayed } else { Span::ZERO };
     let (request, limit) = match model.probe_timeout {
-        Some(_) => (round_trip, "set topology.probe_timeout"),
-        None => (round_trip.fraction(0.5), "use a longer interval"),
+        Some(_) => (round_trip + replayed, "set topology.probe_timeout"),
+        None => (round_trip.fraction(0.5) + replayed, "use a longer interval"),
     };
     if handshake + request > model.heartbeat_schedule.interval_range().min {
         let reason = format!(
