@@ -96,6 +96,8 @@ impl Own {
         let detection = match checked_detection(&*protocol, members) {
             Ok(detection) => detection,
             Err(reason) => {
+                // A diagnostic has one line, and the last words of a program have their own.
+                let reason = Vec::from_iter(reason.lines().map(str::trim)).join(" ");
                 let help = "change the settings, or correct the code of the protocol";
                 table.report(
                     "kind",
