@@ -173,3 +173,9 @@ test("no button of a built-in scenario gives an error", async ({ page }) => {
     }
   }
 });
+
+test("the sliders of a real system begin at its settings, in its own units", async ({ page }) => {
+  await open(page, "#/explore?scenario=kafka-consumer&nodes=3&set=session.timeout.ms=30s");
+  await expect(page.getByLabel("heartbeat.interval.ms, as a number")).toHaveValue("3000");
+  await expect(page.getByLabel("session.timeout.ms, as a number")).toHaveValue("30000");
+});

@@ -1,6 +1,7 @@
 // Sliders for the keys of a scenario. Each of them is a `--set`.
 
 import { useLayoutEffect, useRef } from "preact/hooks";
+import type { Description } from "../engine/types";
 import { valueIn, withValue } from "../link";
 
 export interface Slider {
@@ -15,19 +16,20 @@ export interface Slider {
 
 interface Props {
   settings: string[];
-  /** The values of the scenario. */
-  numbers: Record<string, number>;
+  /** The scenario with these settings. */
+  description: Description;
   onChange(settings: string[]): void;
 }
 
-function SliderView({ slider, settings, numbers, onChange }: Props & { slider: Slider }) {
+function SliderView({ slider, settings, description, onChange }: Props & { slider: Slider }) {
   const { label, key, min, max, step, unit } = slider;
   // A share is shown in percent, and written as a fraction.
   const [factor, suffix] = unit === "%" ? [100, ""] : [1, unit];
   const round = (number: number) => Number(number.toPrecision(6));
   // What the slider wrote is shown at once. The engine reads all other values.
   const own = new RegExp(`^([\\d.]+)${suffix}$`).exec(valueIn(settings, key) ?? "")?.[1];
-  const value = round(Number(own ?? numbers[key] ?? 0) * factor);
+  const parameter = description.parameters.find(({ name }) => name === key);
+  const value = round(Number(own ?? parameter?.value ?? description.numbers[key] ?? 0) * factor);
   const onInput = ({ currentTarget: { valueAsNumber } }: { currentTarget: HTMLInputElement }) => {
     if (valueAsNumber >= 0) onChange(withValue(settings, key, round(valueAsNumber / factor) + suffix));
   };

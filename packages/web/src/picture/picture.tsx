@@ -192,7 +192,7 @@ function Player(props: PlayerProps) {
         <Sliders
           sliders={props.sliders}
           settings={link.set}
-          numbers={props.description.numbers}
+          description={props.description}
           onChange={changeSettings}
         />
         {props.children}
