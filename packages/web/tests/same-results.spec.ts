@@ -114,3 +114,8 @@ test("the download with the changes gives the digest of the replay", async ({ pa
   const output = shell(`hbsim run - < '${await (await download).path()}'`);
   expect(output).toContain(`digest ${await page.locator(".digest").textContent()}`);
 });
+
+test("the first sweep of a system without an interval begins at its timeout", async ({ page }) => {
+  await open(page, "#/explore?scenario=cassandra&nodes=5&tab=sweep");
+  await expect(page.getByLabel("What to sweep")).toHaveValue("phi_convict_threshold=8,12,16");
+});

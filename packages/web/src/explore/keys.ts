@@ -6,6 +6,7 @@ import type { Slider } from "../parts/controls";
 /** A key with its present value. */
 interface Key extends Pick<Slider, "label" | "key" | "unit" | "step"> {
   value: number;
+  isInterval?: boolean;
 }
 
 const DETECTOR_KEYS = [
@@ -19,8 +20,17 @@ const round = (value: number) => Number(value.toPrecision(6));
 /** The interval and the timeout. A real system has its own names for them. */
 function timingKeys({ numbers, parameters }: Description): Key[] {
   const own = (["interval", "timeout"] as const).flatMap((role) => parameters.find((one) => one.role === role) ?? []);
-  if (own.length) return own.map(({ name, value, step }) => ({ label: name, key: name, unit: "", step, value }));
-  const interval = { label: "interval", key: "topology.interval", unit: "s" } as const;
+  if (own.length) {
+    return own.map(({ name, role, value, step }) => ({
+      label: name,
+      key: name,
+      unit: "",
+      step,
+      value,
+      isInterval: role === "interval",
+    }));
+  }
+  const interval = { label: "interval", key: "topology.interval", unit: "s", isInterval: true } as const;
   const found = [interval, ...DETECTOR_KEYS].flatMap((key) => {
     const value = numbers[key.key];
     const step = key.unit && value ? 10 ** Math.floor(Math.log10(value / 5)) : 1;
@@ -41,8 +51,8 @@ export function slidersFor(description: Description): Slider[] {
 
 /** Intervals around the present one, and timeouts from the present one on. */
 export function suggestedSweep(description: Description): string[] {
-  return timingKeys(description).map(({ key, value, step, unit }, index) => {
-    const values = (index ? [1, 1.5, 2] : [0.5, 1, 2]).map((factor) =>
+  return timingKeys(description).map(({ key, value, step, unit, isInterval }) => {
+    const values = (isInterval ? [0.5, 1, 2] : [1, 1.5, 2]).map((factor) =>
       round(Math.ceil(round((factor * value) / step)) * step),
     );
     return `${key}=${[...new Set(values)].map((value) => value + unit).join(",")}`;
