@@ -119,3 +119,19 @@ test("the first sweep of a system without an interval begins at its timeout", as
   await open(page, "#/explore?scenario=cassandra&nodes=5&tab=sweep");
   await expect(page.getByLabel("What to sweep")).toHaveValue("phi_convict_threshold=8,12,16");
 });
+
+test("the field of a sweep follows another link, also after typing", async ({ page }) => {
+  await open(page, "#/explore?scenario=game&tab=sweep");
+  await page.getByLabel("What to sweep").fill("seed=1,2");
+  await expect(page).toHaveURL(/sweep=seed/);
+  await open(page, "#/explore?scenario=game&tab=sweep&sweep=detector.timeout=2s,9s");
+  await expect(page.getByLabel("What to sweep")).toHaveValue("detector.timeout=2s,9s");
+});
+
+test("the field of a sweep stays when the text gets a sweep of its own", async ({ page }) => {
+  await open(page, "#/explore?scenario=game&tab=sweep&sweep=seed=1,2");
+  const text = "duration = '1m'\ncluster.nodes = 5\ntopology.kind = 'swim'\n[sweep]\n'network.loss' = [0, 0.1]";
+  await page.getByLabel("The scenario as TOML").fill(text);
+  await expect(page.locator(".code pre")).toHaveText("hbsim sweep scenario.toml --sweep seed=1,2");
+  await expect(page.getByLabel("What else to sweep")).toHaveValue("seed=1,2");
+});

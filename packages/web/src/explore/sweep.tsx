@@ -24,15 +24,15 @@ export function Sweep({ scenario, description, link, change }: Props) {
   const swept = useAnswerWithFiles(isAllowed ? { sweep } : null);
   return (
     <>
-      {description.swept.length && !description.cases.length ? (
+      {description.swept.length && !description.cases.length && !link.sweep.length ? (
         <p class="note">The table [sweep] at the end of the scenario says what is swept.</p>
       ) : (
         <label class="axes">
-          What {description.cases.length > 0 && "else "}to sweep: one key with its values on each line
+          What {description.swept.length > 0 && "else "}to sweep: one key with its values on each line
           <textarea
             rows={2}
             spellcheck={false}
-            defaultValue={lines.join("\n")}
+            value={lines.join("\n")}
             onInput={(event) => change({ sweep: event.currentTarget.value.split("\n") })}
           />
         </label>
