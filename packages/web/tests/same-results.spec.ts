@@ -87,15 +87,25 @@ test("the CSV of a sweep is that of its command", async ({ page }) => {
   expect(csv).toBe(shell(`${await page.locator(".code pre").textContent()} --format csv`));
 });
 
-test("hbsim play starts with a file of the user, and with the log that it names", async ({ page }, info) => {
-  const file = info.outputPath("page.html");
-  const own = "scenarios/faults/measured-pauses.toml --nodes 5 --seed 3 --replications 1";
-  shell(`hbsim play ${own} --out '${file}'`);
-  await open(page, "", file);
-  await expect(score(page)).toBeVisible();
-  expect(shell(`hbsim run ${own}`)).toContain(`digest ${await page.locator(".digest").textContent()}`);
-  await expect(page).not.toHaveURL(/content=/);
-});
+for (const [what, own] of [
+  [
+    "a file of the user, and with the log that it names",
+    "scenarios/faults/measured-pauses.toml --nodes 5 --seed 3 --replications 1",
+  ],
+  [
+    "a built-in scenario, and with the log that --set names",
+    `game --set 'network.latency={kind="empirical",file="scenarios/measured/latencies.txt"}'`,
+  ],
+]) {
+  test(`hbsim play starts with ${what}`, async ({ page }, info) => {
+    const file = info.outputPath("page.html");
+    shell(`hbsim play ${own} --out '${file}'`);
+    await open(page, "", file);
+    await expect(score(page)).toBeVisible();
+    expect(shell(`hbsim run ${own}`)).toContain(`digest ${await page.locator(".digest").textContent()}`);
+    await expect(page).not.toHaveURL(/content=/);
+  });
+}
 
 test("the page has at most 4 MB", () => {
   expect(statSync(PLAYGROUND).size).toBeLessThanOrEqual(4_000_000);

@@ -36,7 +36,8 @@ export function Explore({ link, change }: LinkProps) {
   const name = link.scenario || FIRST_SCENARIO;
   const builtIn = useBuiltIn(name);
   const files = [...(builtIn.fresh?.files ?? []), ...startFiles];
-  const written = link.text === null ? builtIn.fresh : { name: EDITED_NAME, text: link.text, files, set: [] };
+  const source = link.text === null ? builtIn.fresh : { name: EDITED_NAME, text: link.text, set: [] };
+  const written = source && { ...source, files };
   const original = useAnswer<Description>(quick, written && { describe: { scenario: written } });
   const changed = written && changedScenario(written, link, link.set);
   const file = startFiles.find(({ name }) => name === link.in);
