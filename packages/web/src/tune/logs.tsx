@@ -1,24 +1,41 @@
 // The visitor's own logs. They are read in the browser, and never enter a link.
 
-import { gunzipSync } from "fflate";
+import { Gunzip } from "fflate";
 import { useState } from "preact/hooks";
 import type { InputFile, Logs } from "../engine/types";
 
 const MAX_BYTES = 50_000_000;
+/** A gzip file is unpacked in parts of this size, because each can grow a thousand times. */
+const PACKED_PART_BYTES = 16_384;
 
 const KINDS = [
   { kind: "ping", label: "Ping logs", recipe: "ping -D -O NODE > ping.log" },
   { kind: "gc", label: "GC logs", recipe: "java -Xlog:gc,safepoint:file=gc.log:time,uptime …" },
 ] as const;
 
-async function readLog(file: File): Promise<InputFile> {
+/** Unpacks all members of a gzip file, as `cat *.gz` joins them. It stops soon after `MAX_BYTES`. */
+function unpacked(packed: Uint8Array): Blob {
+  const parts: BlobPart[] = [];
+  let size = 0;
+  const stream = new Gunzip((part) => {
+    parts.push(part);
+    size += part.length;
+  });
+  for (let start = 0; start < packed.length && size <= MAX_BYTES; start += PACKED_PART_BYTES) {
+    const end = start + PACKED_PART_BYTES;
+    stream.push(packed.subarray(start, end), end >= packed.length);
+  }
+  return new Blob(parts);
+}
+
+export async function readLog(file: File): Promise<InputFile> {
   const tooLarge = new Error(`${file.name} has more than 50 MB. Use a part of it, or hbsim in a terminal.`);
   if (file.size > MAX_BYTES) throw tooLarge;
   let bytes: Uint8Array = new Uint8Array(await file.arrayBuffer());
   const start = (bytes[0] ?? 0) * 256 + (bytes[1] ?? 0);
   if (start === 0x1f8b) {
     try {
-      bytes = gunzipSync(bytes, { out: new Uint8Array(MAX_BYTES + 1) });
+      bytes = new Uint8Array(await unpacked(bytes).arrayBuffer());
     } catch {
       throw new Error(`${file.name} is a damaged gzip file. Unpack it, and choose the text.`);
     }
