@@ -9,6 +9,8 @@ test.each([
   ["plain text", [LOG]],
   ["a gzip file", [gzipSync(LOG)]],
   ["two joined gzip files", [gzipSync(LOG.slice(0, 100)), gzipSync(LOG.slice(100))]],
+  ["gzipped UTF-16", [gzipSync(Buffer.from(`\ufeff${LOG}`, "utf16le"))]],
+  ["a file with runs of zeros", ["\0\0", LOG, "\0\0"]],
 ])("the whole log is read from %s", async (_, parts) => {
   const { text } = await readLog(new File(parts, "log"));
   expect(text).toHaveLength(LOG.length);

@@ -28,12 +28,13 @@ function unpacked(packed: Uint8Array): Blob {
   return new Blob(parts);
 }
 
+const signatureOf = (bytes: Uint8Array) => (bytes[0] ?? 0) * 256 + (bytes[1] ?? 0);
+
 export async function readLog(file: File): Promise<InputFile> {
   const tooLarge = new Error(`${file.name} has more than 50 MB. Use a part of it, or hbsim in a terminal.`);
   if (file.size > MAX_BYTES) throw tooLarge;
   let bytes: Uint8Array = new Uint8Array(await file.arrayBuffer());
-  const start = (bytes[0] ?? 0) * 256 + (bytes[1] ?? 0);
-  if (start === 0x1f8b) {
+  if (signatureOf(bytes) === 0x1f8b) {
     try {
       bytes = new Uint8Array(await unpacked(bytes).arrayBuffer());
     } catch {
@@ -42,9 +43,11 @@ export async function readLog(file: File): Promise<InputFile> {
   }
   if (bytes.length > MAX_BYTES) throw tooLarge;
   // PowerShell writes UTF-16.
-  const text = new TextDecoder(start === 0xfffe ? "utf-16le" : "utf-8").decode(bytes);
+  const decoded = new TextDecoder(signatureOf(bytes) === 0xfffe ? "utf-16le" : "utf-8").decode(bytes);
+  // A log begins with zeros if it was rotated while its program kept it open.
+  const text = decoded.replace(/^\0+/, "");
   if (text.slice(0, 1000).includes("\0")) throw new Error(`${file.name} is not a text file. Choose a log.`);
-  return { name: file.name, text };
+  return { name: file.name, text: text.replaceAll("\0", "") };
 }
 
 export function LogFields({ logs, onChange }: { logs: Logs; onChange(logs: Logs): void }) {
