@@ -179,3 +179,10 @@ test("the sliders of a real system begin at its settings, in its own units", asy
   await expect(page.getByLabel("heartbeat.interval.ms, as a number")).toHaveValue("3000");
   await expect(page.getByLabel("session.timeout.ms, as a number")).toHaveValue("30000");
 });
+
+test("a pause leaves the picture, even if the clock has stopped in its last moment", async ({ page }) => {
+  await open(page, "#/explore?scenario=game&set=detector.timeout=9s&t=10");
+  await expect(page.getByRole("img", { name: "n1: paused" })).toBeVisible();
+  await slide(page, "Time", 12);
+  await expect(page.getByRole("img", { name: "All are up" })).toBeVisible();
+});

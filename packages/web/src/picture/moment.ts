@@ -7,8 +7,11 @@ export type Belief = "alive" | "suspected" | "dead";
 /** What lasts until the end of a recording still applies in its last moment. */
 const LAST_MOMENT_S = 1e-9;
 
+/** The first time at which a period no longer applies. */
+export const endOf = ({ until }: Period) => until + LAST_MOMENT_S;
+
 export function appliesAt(period: Period, time: number): boolean {
-  return period.from <= time && time - LAST_MOMENT_S < period.until;
+  return period.from <= time && time < endOf(period);
 }
 
 export function conditionsAt(node: Node, time: number): Condition[] {
@@ -178,9 +181,9 @@ export function countKnowing(node: Node, time: number): number {
 export function stepsOfKnowing(opinions: Opinion[]): { time: number; count: number }[] {
   const changes = opinions
     .filter((opinion) => opinion.dead)
-    .flatMap(({ from, until }) => [
-      { time: from, by: 1 },
-      { time: until + LAST_MOMENT_S, by: -1 },
+    .flatMap((opinion) => [
+      { time: opinion.from, by: 1 },
+      { time: endOf(opinion), by: -1 },
     ])
     .sort((one, other) => one.time - other.time);
   let count = 0;

@@ -2,7 +2,7 @@
 
 import type { Node, Recording } from "../engine/types";
 import { CLIENTS, type Layout, type Place, type Point, standbyOf } from "./layout";
-import { appliesAt, conditionsAt, faultAt, getsRequests, isMember, nameOf, verdictAt } from "./moment";
+import { appliesAt, conditionsAt, endOf, faultAt, getsRequests, isMember, nameOf, verdictAt } from "./moment";
 import type { Colour, Pen, Style } from "./pen";
 
 /** One moment of a cluster. */
@@ -36,8 +36,8 @@ const grown = (place: Place, factor: number, pixels = 0): Place => ({
 export function changesOf({ nodes, rumours, clients }: Recording): number[] {
   const delay = clients?.follow_verdicts_after ?? 0;
   const periods = nodes.flatMap((node) => [...node.states, ...node.verdicts, ...node.opinions]);
-  const followed = nodes.flatMap((node) => node.verdicts).flatMap(({ from, until }) => [from + delay, until + delay]);
-  const times = [...periods.flatMap(({ from, until }) => [from, until]), ...followed, ...rumours.map(({ at }) => at)];
+  const followed = nodes.flatMap((node) => node.verdicts).flatMap((one) => [one.from + delay, endOf(one) + delay]);
+  const times = [...periods.flatMap((one) => [one.from, endOf(one)]), ...followed, ...rumours.map(({ at }) => at)];
   return [...new Set(times)].sort((one, other) => one - other);
 }
 
