@@ -17,6 +17,10 @@ test("a link can be written by hand", () => {
   expect(writeLink(readLink(hash))).toBe(hash);
 });
 
+test.each([{ nodes: "5.0" }, { nodes: "1e3" }, { detect: "1E2" }])("a link with the typed %j opens", (typed) => {
+  expect(readLink(writeLink({ screen: "tune", ...typed }))).toMatchObject(typed);
+});
+
 test("an empty text is not the same as none", () => {
   expect(readLink(writeLink({ screen: "explore", text: "" })).text).toBe("");
   expect(readLink("#/explore").text).toBeNull();

@@ -40,8 +40,10 @@ export function readLink(hash: string): Link {
   if (!screen) throw new Error(`there is no screen "${path.slice(0, 40)}"`);
   const values = new URLSearchParams(query);
   for (const key of [...INTEGERS, ...DECIMALS]) {
-    const pattern = INTEGERS.includes(key) ? /^\d{0,15}$/ : /^\d{0,15}(\.\d+)?(e-?\d)?$/;
-    if (!pattern.test(values.get(key) ?? "")) throw new Error(`"${key}" is not a number`);
+    // The fields of Tune write numbers as they were typed, such as 5.0 or 1E2.
+    const number = Number(values.get(key));
+    const isValid = INTEGERS.includes(key) ? Number.isSafeInteger(number) : Number.isFinite(number);
+    if (!isValid || number < 0) throw new Error(`"${key}" is not a number`);
   }
   const packed = values.get("toml");
   return {
