@@ -186,3 +186,13 @@ test("a pause leaves the picture, even if the clock has stopped in its last mome
   await slide(page, "Time", 12);
   await expect(page.getByRole("img", { name: "All are up" })).toBeVisible();
 });
+
+for (const scenario of ["scenario=game", "text=cluster.nodes=5%0Atopology.kind='swim'"]) {
+  test(`the first of two faults that were added to ${scenario} can be removed`, async ({ page }) => {
+    await page.emulateMedia({ reducedMotion: "reduce" });
+    await open(page, `#/explore?${scenario}&t=5`);
+    for (const name of ["Crash", "Pause"]) await page.getByRole("button", { name, exact: true }).click();
+    await page.getByRole("button", { name: /^Remove --set faults.*crash/ }).click();
+    await expect(page.getByRole("img", { name: "n0: paused" })).toBeVisible();
+  });
+}

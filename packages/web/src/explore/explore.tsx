@@ -9,7 +9,7 @@ import { Blocks, Headline, Remarks } from "../parts/report";
 import { PHONE, useMedia } from "../parts/screen";
 import { Failures, Result, usePermission } from "../parts/status";
 import { withAttachedUnits } from "../parts/words";
-import { isAddedFault } from "../picture/faults";
+import { isAddedFault, withoutSetting } from "../picture/faults";
 import { Picture } from "../picture/picture";
 import { startFiles } from "../start";
 import { Editor } from "./editor";
@@ -70,7 +70,7 @@ export function Explore({ link, change }: LinkProps) {
             />
           )}
         </div>
-        <Changes link={link} change={change} />
+        <Changes link={link} change={change} faultsInText={original.latest?.data.faults ?? 0} />
       </div>
       <div>
         <h1>{described.latest?.report.title ?? name}</h1>
@@ -91,11 +91,11 @@ export function Explore({ link, change }: LinkProps) {
 }
 
 /** What the link changes in the text, each with a button that takes it back. */
-function Changes({ link, change }: LinkProps) {
+function Changes({ link, change, faultsInText }: LinkProps & { faultsInText: number }) {
   const changes: [string, Partial<Link>][] = [
     ...link.set.map((setting, index): [string, Partial<Link>] => [
       `--set ${setting}`,
-      { set: link.set.toSpliced(index, 1) },
+      { set: withoutSetting(link.set, index, faultsInText) },
     ]),
     ...(["in", "nodes", "seed"] as const)
       .filter((key) => link[key])

@@ -15,3 +15,17 @@ export function isAddedFault(setting: string): boolean {
 export function faultSetting(fault: string, count: number): string {
   return count ? `faults.${count}=${fault}` : `faults=[${fault}]`;
 }
+
+/** Removes a setting. If it adds a fault to the `count` faults of the text, the later faults move up. */
+export function withoutSetting(settings: string[], index: number, count: number): string[] {
+  const kept: string[] = [];
+  let oldCount = count;
+  let newCount = count;
+  for (const [position, setting] of settings.entries()) {
+    const fault = /\{.*\}/.exec(setting)?.[0] ?? "";
+    const addsFault = setting === faultSetting(fault, oldCount);
+    if (addsFault) oldCount++;
+    if (position !== index) kept.push(addsFault ? faultSetting(fault, newCount++) : setting);
+  }
+  return kept;
+}
