@@ -196,3 +196,12 @@ for (const scenario of ["scenario=game", "text=cluster.nodes=5%0Atopology.kind='
     await expect(page.getByRole("img", { name: "n0: paused" })).toBeVisible();
   });
 }
+
+for (const name of ["Remove --set duration=1h", "detector.timeout=12s"]) {
+  test(`the button "${name}" shortens the run, so the replay chooses its part again`, async ({ page }) => {
+    await open(page, "#/explore?scenario=game&set=duration=1h&window=600,700");
+    await expect(score(page)).toContainText("of which this is a part");
+    await page.getByRole("button", { name }).click();
+    await expect(score(page)).toContainText("This run:");
+  });
+}

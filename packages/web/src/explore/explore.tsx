@@ -105,7 +105,7 @@ function Changes({ link, change, faultsInText }: LinkProps & { faultsInText: num
     <div class="changes">
       <p class="note">These changes apply on top of the text:</p>
       {changes.map(([text, undo]) => (
-        <button type="button" aria-label={`Remove ${text}`} onClick={() => change(undo)}>
+        <button type="button" aria-label={`Remove ${text}`} onClick={() => change({ ...undo, window: "" })}>
           {text} ×
         </button>
       ))}
@@ -217,7 +217,7 @@ function Notes({ description, change }: Pick<LinkProps, "change"> & { descriptio
           <b>{description.notice ? "Try:" : "Task:"}</b>{" "}
           {suggestionsIn(description.try).map(({ text, settings }) =>
             settings ? (
-              <button type="button" onClick={() => change({ set: settings })}>
+              <button type="button" onClick={() => change({ set: settings, window: "" })}>
                 {text}
               </button>
             ) : (
