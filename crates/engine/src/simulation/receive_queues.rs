@@ -19,7 +19,9 @@ use crate::event_log::MessageStep;
 use crate::network::MissingReason;
 use crate::network::receive_queue::{Admission, ReceiveQueue, UNLIMITED_CAPACITY, WaitTimes};
 use crate::node_order::NodeIndex;
-use crate::protocol::{Detector, FaultId, FullTopology, Latency, ProcessPart, RandomPurpose};
+use crate::protocol::{
+    Detector, FaultId, FullTopology, Latency, ProcessPart, Properties, RandomPurpose,
+};
 
 /// The lower half of the number of a planned fault counts its occurrences. The upper half
 /// identifies the fault in the scenario.
@@ -77,7 +79,7 @@ impl<T: FullTopology> ReceiveQueues<T> {
             receive_queue.admit(arrived, state.now, count_from, extra_delay, (channel, in_flight));
         // Even without a queue, a slow node can handle a heartbeat too late.
         let delay = receive_queue.expected_delay(extra_delay, state.now);
-        if admission == Admission::Dropped || delay > state.properties.heartbeats.negligible_delay {
+        if admission == Admission::Dropped || delay > harmless_wait(&state.properties) {
             state.report_missing(&in_flight, MissingReason::Queued);
         }
 
@@ -234,4 +236,14 @@ pub(super) fn finish_handling(
         state.log_message(channel, &in_flight, MessageStep::Received);
         run.process_message(channel, in_flight);
     }
+}
+
+/// A message that waits no longer than this is not blamed for a false positive.
+fn harmless_wait(Properties { heartbeats, .. }: &Properties) -> Span {
+    /// This makes half of an interval or of a probe's timeout. Where news is relayed, every message
+    /// of a node is evidence, so many short waits would outweigh the few losses that did the harm.
+    const FACTOR_IF_RELAYED: u64 = 5;
+
+    let factor = if heartbeats.are_relayed { FACTOR_IF_RELAYED } else { 1 };
+    heartbeats.negligible_delay.times(factor)
 }

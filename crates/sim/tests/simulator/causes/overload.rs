@@ -1,6 +1,7 @@
 //! Long or full receive queues: the cause `overload`.
 
 use hbsim_engine::outcome::Cause::{Overload, ReportedByOther};
+use hbsim_test_support::runs::check_small_cluster;
 
 use super::WrongOpinions::{Causes, Rows};
 use super::{Case, check};
@@ -76,4 +77,17 @@ const CASES: [Case; 8] = [
 #[test]
 fn long_or_full_queues() {
     check(&CASES);
+}
+
+#[test]
+fn short_waits_are_not_blamed_for_what_a_slow_link_does_to_swim() {
+    const SLOW_LINK: &[&str] = &[
+        "cluster={nodes=8,capacity={per_message='30ms'}}",
+        "topology={kind='swim',interval='500ms',lifeguard=false}",
+        "faults=[{kind='degrade',nodes='n1',added_latency='4s',at='20s',for='20s'}]",
+    ];
+    check_small_cluster(&[
+        (SLOW_LINK, "false_positives", 1.0..=f64::INFINITY),
+        (SLOW_LINK, "false_positives_overload", 0.0..=0.0),
+    ]);
 }
