@@ -31,11 +31,29 @@ impl ReportTable {
         if left_out.is_empty() {
             return in_parts(self, screen);
         }
-        let text = with_columns(self, &shown).lines(screen);
         if with_details {
+            let text = with_columns(self, &shown).lines(screen);
             return text + "\n" + &in_parts(&with_columns(self, &left_out), screen);
         }
-        let names = Vec::from_iter(left_out.iter().map(|position| &*self.columns[*position].name));
+
+        // A column that can change the conclusion is worth more than its confidence intervals.
+        let mut table = with_columns(self, &shown);
+        let mut names = Vec::new();
+        for position in left_out {
+            let column = &self.columns[position];
+            if column.importance == Importance::High
+                && table.columns.len() == self.key_columns + shown.len()
+                && let wider = with_bare_column(self, &shown, position)
+                && wider.width() <= screen.width
+                && self.rows.iter().any(|row| !split_interval(&row[position]).1.is_empty())
+            {
+                table = wider;
+                names.push(format!("the confidence intervals of {}", column.name));
+            } else {
+                names.push(column.name.clone());
+            }
+        }
+        let text = table.lines(screen);
         let hint = format!("--all or a wider window also shows: {}.", names.join("; "));
         text + "\n" + &screen.paint(FAINT, &wrapped(&hint))
     }
@@ -109,6 +127,17 @@ fn most_important_that_fit(table: &ReportTable, screen: Screen) -> (Vec<usize>, 
     }
     left_out.sort_unstable();
     (shown, left_out)
+}
+
+/// The columns that are `shown`, and one more without its confidence intervals.
+fn with_bare_column(table: &ReportTable, shown: &[usize], added: usize) -> ReportTable {
+    let mut table = table.clone();
+    for row in &mut table.rows {
+        row[added] = split_interval(&row[added]).0.to_owned();
+    }
+    let mut positions = [shown, &[added]].concat();
+    positions.sort_unstable();
+    with_columns(&table, &positions)
 }
 
 /// As many tables as are needed, each with the keys. The first has the notes.
