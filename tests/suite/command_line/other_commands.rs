@@ -241,7 +241,7 @@ fn help_and_version_go_to_standard_output() {
 fn the_help_begins_with_examples_that_work() {
     let help = hbsim_ok(&["--help"]).stdout;
     let [_, _, examples, ..] = help.split("\n\n").collect::<Vec<_>>()[..] else { panic!("{help}") };
-    assert!(examples.starts_with("Examples:\n  hbsim run first\n"), "{help}");
+    assert!(examples.starts_with("Examples:\n  hbsim run lossy-network\n"), "{help}");
     for example in examples.lines().skip(1) {
         hbsim_ok(&example.split_whitespace().skip(1).collect::<Vec<_>>());
     }

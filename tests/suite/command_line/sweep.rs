@@ -26,7 +26,7 @@ fn the_command_that_names_the_chosen_values_gives_the_same_table() {
 #[ignore = "long: run by .ci/all"]
 fn the_sweep_of_any_built_in_scenario_marks_a_row_with_its_own_results() {
     for name in built_in::all_scenarios().map(|scenario| scenario.name()) {
-        let options = format!("{name} --replications 1 --set expect=[]");
+        let options = format!("{name} --replications 1 --set expect=[] --set sweep={{}}");
         let text = answer(&format!("sweep {options} --format markdown"));
         let rows = Vec::from_iter(text.lines().filter(|line| line.starts_with('|')).skip(2));
         assert!(rows.len() > 1 && !text.contains("impossible"), "{text}");
