@@ -54,6 +54,7 @@ while read -r line; do
   number node && me=$value
   case $line in
     *'"configure"'*'"bytes":0'*) echo '{"error":"bytes must be above 0"}' ;;
+    *'"configure"'*'"bytes":1'[,}]*) echo 'one byte is too few' >&2 && exit 1 ;;
     *'"configure"'*)
       number interval && interval=$value
       number bytes && bytes=$value
