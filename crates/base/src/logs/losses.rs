@@ -68,7 +68,7 @@ impl Losses<'_> {
         let is_lost = |ping: &Ping| ping.round_trip.is_none();
         let mut groups = Vec::new();
         let continues = |ping: &Ping, next: &Ping| {
-            is_lost(ping) == is_lost(next) && next.begins != Begins::Host
+            is_lost(ping) == is_lost(next) && next.begins != Begins::Recording
         };
         let mut index = 0;
         for run in log.entries.chunk_by(continues) {

@@ -24,7 +24,7 @@
 //! ```
 
 use super::losses::{Losses, SimulatedLosses, one_way_loss};
-use super::{BaseConditions, Log, LogEvent, PauseLog, Ping, PingLog, ping_summary};
+use super::{BaseConditions, Begins, Log, LogEvent, PauseLog, PingLog, ReplayKind, ping_summary};
 use crate::units::Span;
 use crate::units::numbers::{precise_number, short_duration, sort_by_number};
 
@@ -100,7 +100,9 @@ impl Measurements {
             event.start.at = time.unix - start;
             events.push(event);
         }
-        Some(Replay { name: self.files(), duration: duration + time_between_loops(pings), events })
+        let mut merged = Replay { name: self.files(), duration, events };
+        merged.separate_silences_at(duration, pings.interval());
+        Some(merged)
     }
 
     /// The names of the logs.
@@ -201,19 +203,13 @@ fn interpret_pings(log: &PingLog) -> (UsualNetwork, Replay) {
         single_losses,
     };
     let mut replay = Replay::of(log, events);
-    replay.duration += time_between_loops(log);
+    let interval = log.interval();
+    replay.separate_silences_at(log.duration, interval);
+    // In reverse, because each separation moves the seams after it.
+    for ping in log.entries[1..].iter().rev().filter(|ping| ping.begins == Begins::Recording) {
+        replay.separate_silences_at(ping.sent.at, interval);
+    }
     (network, replay)
-}
-
-/// The quiet time after each replay of a log. Without it, outages at both ends would become one.
-fn time_between_loops(log: &PingLog) -> f64 {
-    /// This lets a heartbeat through, but hardly makes the events of a long log rarer.
-    const RECOVERY_SECONDS: f64 = 60.0;
-
-    let is_outage = |pings: &[Ping; 2]| pings.iter().all(|ping| ping.round_trip.is_none());
-    let begins_in_outage = log.entries.first_chunk().is_some_and(is_outage);
-    let ends_in_outage = log.entries.last_chunk().is_some_and(is_outage);
-    if begins_in_outage && ends_in_outage { RECOVERY_SECONDS } else { 0.0 }
 }
 
 /// How many of the longest pauses are replayed.
@@ -264,6 +260,34 @@ struct Replay {
 impl Replay {
     fn of<T>(log: &Log<T>, events: Vec<LogEvent>) -> Replay {
         Replay { name: log.name(), duration: log.duration, events }
+    }
+
+    /// Inserts quiet time at a `seam`, where one recording or loop ends and the next begins, if
+    /// silences on both sides would otherwise become one. `interval` is that of the pings.
+    fn separate_silences_at(&mut self, seam: f64, interval: f64) {
+        /// This lets a heartbeat through, but hardly makes the events of a long log rarer.
+        const RECOVERY_SECONDS: f64 = 60.0;
+        /// The ends of an outage are only known to one interval, which itself varies.
+        const TOLERANCE_INTERVALS: f64 = 1.5;
+
+        let is_near = |one: f64, other: f64| (one - other).abs() < TOLERANCE_INTERVALS * interval;
+        let mut silences = self.events.iter().filter(|event| {
+            matches!(event.kind, ReplayKind::Outage | ReplayKind::Pause)
+                && event.length > SHORT_PAUSE_SECONDS
+        });
+        let one_ends = silences.clone().any(|event| is_near(event.start.at + event.length, seam));
+        let one_begins = silences.any(|event| is_near(event.start.at, seam % self.duration));
+        if !one_ends || !one_begins {
+            return;
+        }
+
+        for event in &mut self.events {
+            let middle = event.start.at + event.length / 2.0;
+            if middle > seam {
+                event.start.at += RECOVERY_SECONDS;
+            }
+        }
+        self.duration += RECOVERY_SECONDS;
     }
 
     fn into_toml(mut self) -> String {

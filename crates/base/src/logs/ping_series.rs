@@ -296,7 +296,7 @@ pub(super) fn join_series(file: &str, series: Vec<PingSeries>) -> PingLog {
     for one in with_loops_joined(series) {
         let is_same_host = one.host == last_host || one.host.is_empty();
         last_host.clone_from(&one.host);
-        one.append_to(&mut log, if is_same_host { Begins::Command } else { Begins::Host });
+        one.append_to(&mut log, if is_same_host { Begins::Command } else { Begins::Recording });
     }
 
     if hosts > 1 {

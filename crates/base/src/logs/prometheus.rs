@@ -175,7 +175,7 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
 
         log.hosts.extend(series.metric.get("instance").cloned());
         let interval = series.step();
-        let mut begins = Begins::Host;
+        let mut begins = Begins::Recording;
         for (time, duration) in series.durations() {
             // A phase that a probe has not completed has a duration of 0.
             let is_lost = duration == 0.0

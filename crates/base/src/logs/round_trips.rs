@@ -9,8 +9,8 @@
 use std::collections::BTreeMap;
 
 use super::{
-    Log, LogEntry, LogEvent, MIN_INTERVAL_SECONDS, Position, ReplayKind, file_error, median, ping,
-    prometheus, sorted,
+    Log, LogEntry, LogEvent, MAX_OVERLAP_SECONDS, MIN_INTERVAL_SECONDS, Position, ReplayKind,
+    file_error, median, ping, prometheus, sorted,
 };
 use crate::config::FileError;
 use crate::units::numbers::{short_duration, sort_by_number};
@@ -30,7 +30,7 @@ pub struct Ping {
     pub(crate) interval: f64,
     /// `None` if it was lost.
     pub(crate) round_trip: Option<f64>,
-    /// Whether it is the first ping of a command or of a host.
+    /// Whether it is the first ping of a command or of a recording.
     pub(crate) begins: Begins,
 }
 
@@ -41,8 +41,8 @@ pub(crate) enum Begins {
     Nothing,
     /// The output of a command.
     Command,
-    /// The pings to another host.
-    Host,
+    /// Pings that do not continue those before them, for example because they go to another host.
+    Recording,
 }
 
 impl LogEntry for Ping {
@@ -50,15 +50,28 @@ impl LogEntry for Ping {
         &mut self.sent
     }
 
-    /// The time between the pings to two hosts is no break, and their outages are not one.
+    /// A file continues the one before it, unless it has other hosts or covers the same time.
     fn prepare_seams(parts: &mut [PingLog]) {
         let mut last_hosts = None;
-        for part in parts.iter_mut().filter(|part| !part.hosts.is_empty()) {
-            if last_hosts.is_some_and(|hosts| hosts != &part.hosts) {
-                part.period = None;
-                part.entries[0].begins = Begins::Host;
+        let mut last_end = f64::NEG_INFINITY;
+        for part in parts {
+            let mut continues = true;
+            if let Some(period) = part.period {
+                continues = last_end < period.from.unix + MAX_OVERLAP_SECONDS;
+                last_end = period.until.unix;
             }
-            last_hosts = Some(&part.hosts);
+            if !part.hosts.is_empty() {
+                continues &=
+                    part.hosts.len() == 1 && last_hosts.is_none_or(|last| last == &part.hosts);
+                last_hosts = Some(&part.hosts);
+            }
+
+            if continues {
+                part.entries[0].begins = Begins::Command;
+            } else {
+                part.entries[0].begins = Begins::Recording;
+                part.period = None;
+            }
         }
     }
 }

@@ -748,3 +748,33 @@ fn braces_in_labels_and_exemplars_do_not_hide_a_count() {
         assert_eq!(pause_lengths(&text), [2.0]);
     }
 }
+
+#[test]
+fn outages_at_a_seam_are_only_one_if_the_same_recording_continues() {
+    let apart = r#"at = "2m 40s", for = "3s""#;
+    let joined = r#"at = "1m 36s", for = "7s""#;
+    let first = dated_command("a", 0, 100, 1..=97);
+    let second = |host, start| dated_command(host, start, 100, 4..=100);
+    for (files, expected) in [
+        (vec![first.clone() + &second("b", 100)], apart),
+        (vec![first.clone(), second("b", 100)], apart),
+        (vec![first.clone(), second("a", 1)], apart),
+        (vec![first.clone() + &second("a", 100)], joined),
+        (vec![first.clone(), second("a", 100)], joined),
+    ] {
+        let read = |text: &String| PingLog::read("log", text).expect("it can be read");
+        let pings = Log::join(files.iter().map(read).collect());
+        let text = Measurements { pings, pauses: None }.to_conditions(&BaseConditions::default());
+        assert!(text.contains(expected), "{expected} in {text}");
+    }
+}
+
+#[test]
+fn pauses_at_both_ends_stay_apart_when_they_are_replayed_with_pings() {
+    let gc = "[1715930002000ms] GC(0) Pause Full 2s\n[1715930100000ms] GC(1) Pause Full 2s";
+    let logs = Measurements {
+        pings: PingLog::read("a", &dated_command("a", 0, 95, 1..=95)).ok(),
+        pauses: PauseLog::read("b", gc).ok(),
+    };
+    assert!(logs.to_conditions(&BaseConditions::default()).contains(r#"period = "2m 41s""#));
+}
