@@ -127,7 +127,7 @@ fn read_measurements(ping: &[InputFile], gc: &[InputFile]) -> Result<Measurement
     let mut pings = read_and_join(ping, PingLog::read)?;
     if let Some(log) = &mut pings {
         // Account for the breaks between the end of one file and the start of the next.
-        log.add_time_between(|one, next| one.sent.file != next.sent.file);
+        log.add_time_between(|one, next| one.sent.file != next.sent.file).map_err(log_error)?;
     }
     Ok(Measurements { pings, pauses: read_and_join(gc, PauseLog::read)? })
 }
@@ -139,7 +139,11 @@ fn read_and_join<T: LogEntry>(
     let mut parts = Vec::new();
     for file in files {
         let part = read(file_name(&file.name), &file.text);
-        parts.push(part.map_err(|error| Error::invalid(error.reason).with_help(error.help))?);
+        parts.push(part.map_err(log_error)?);
     }
     Ok(Log::join(parts))
+}
+
+fn log_error(error: FileError) -> Error {
+    Error::invalid(error.reason).with_help(error.help)
 }

@@ -89,7 +89,7 @@ impl PingLog {
                 "expected lines such as: 64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.3 ms";
             return Err(file_error(file, "holds no replies of a ping", help));
         }
-        log.add_time_between(|_, next| next.begins == Begins::Command);
+        log.add_time_between(|_, next| next.begins == Begins::Command)?;
         Ok(log)
     }
 
@@ -103,7 +103,15 @@ impl PingLog {
     ///
     /// If an outage comes before the break, it may have lasted throughout. So the whole break is
     /// added to its last ping, even beyond ten minutes.
-    pub fn add_time_between(&mut self, is_boundary: fn(&Ping, &Ping) -> bool) {
+    ///
+    /// A loop with long waits only takes samples. These show how often short events occur, but
+    /// not how long a silence is that reaches into a wait, so such a log is refused.
+    pub fn add_time_between(
+        &mut self,
+        is_boundary: fn(&Ping, &Ping) -> bool,
+    ) -> Result<(), FileError> {
+        /// Skipping usual waits of up to this share of a log hardly changes how often events occur.
+        const NEGLIGIBLE_WAITS: f64 = 0.1;
         const LONGEST_FREEZE_SECONDS: f64 = 600.0;
         /// A break below this may only come from time stamps in whole seconds.
         const SHORTEST_BREAK_SECONDS: f64 = 1.0;
@@ -113,13 +121,23 @@ impl PingLog {
         // A log has no `period` if it lacks dates, or joins the pings of several machines. In both
         // cases, the wall clock cannot show breaks.
         if self.period.is_none() {
-            return;
+            return Ok(());
         }
         let breaks = self.breaks(is_boundary);
         let usual_wait = match median(breaks.values().copied()) {
             Some(median) if breaks.len() >= MIN_BREAKS_FOR_USUAL_WAIT => median.max(0.0),
             _ => 0.0,
         };
+
+        let all_waits = usual_wait * breaks.len() as f64;
+        if usual_wait >= SHORTEST_BREAK_SECONDS && all_waits > NEGLIGIBLE_WAITS * self.duration {
+            // In such a freeze, a whole command can be missing.
+            let freezes = 2.0 * usual_wait..=usual_wait + LONGEST_FREEZE_SECONDS;
+            let freeze = breaks.keys().copied().find(|index| freezes.contains(&breaks[index]));
+            if let Some(index) = self.outage_at_boundary(is_boundary).or(freeze) {
+                return Err(self.unmeasured_silence_error(index, usual_wait));
+            }
+        }
 
         let mut added = 0.0;
         let mut skipped = 0.0;
@@ -149,6 +167,29 @@ impl PingLog {
                 short_duration(skipped)
             ));
         }
+        Ok(())
+    }
+
+    /// The index of the first ping before a boundary that two lost pings in a row touch.
+    fn outage_at_boundary(&self, is_boundary: fn(&Ping, &Ping) -> bool) -> Option<usize> {
+        let pings = &self.entries;
+        let are_lost = |pair: &[Ping]| pair.iter().all(|ping| ping.round_trip.is_none());
+        (0..pings.len() - 1).find(|&index| {
+            let around = &pings[index.saturating_sub(1)..pings.len().min(index + 3)];
+            is_boundary(&pings[index], &pings[index + 1]) && around.windows(2).any(are_lost)
+        })
+    }
+
+    fn unmeasured_silence_error(&self, index: usize, usual_wait: f64) -> FileError {
+        let Position { file, line, .. } = self.entries[index].sent;
+        let place = line.map_or("its end".to_owned(), |line| format!("line {line}"));
+        let reason = format!(
+            "has a silence of unknown length near {place}, because its commands are {} apart",
+            short_duration(usual_wait)
+        );
+        let help =
+            "record without waits, such as with ping -D HOST, or use the output of one command";
+        file_error(&self.files[file], &reason, help)
     }
 
     /// The *break* at each boundary: how much more time has passed by the wall clock than the

@@ -180,18 +180,10 @@ fn no_silence_is_overlooked() {
     };
     let lines = |line: &dyn Fn(usize) -> String| (1..=100).map(line).collect::<String>();
     let is_up = |number: usize| !(41..=46).contains(&number);
-    // The output of `ping -c 2`, which a loop starts every ten seconds.
-    let burst = |number: usize| {
-        if is_up(number) {
-            heading(0) + &stamped(10 * number, 1) + &stamped(10 * number + 1, 2) + &statistics(2, 2)
-        } else {
-            heading(0) + &statistics(2, 0)
-        }
-    };
+    // The output of `ping -c 10`, which a loop starts every ten seconds.
+    let burst =
+        |number: usize| dated_command("a", 10 * number, 10, 1..=if is_up(number) { 10 } else { 0 });
     let error = |call: &str| format!("ping: {call}: Network is unreachable\n");
-    // Moving the digits of the time stamps makes all times ten times as long.
-    let slow_burst =
-        |number: usize| burst(number).replace("[171593", "[17159").replace(".001]", "0.001]");
 
     for (case, text, seconds) in [
         ("ping -c 1 in a loop", lines(&|n| single(0, is_up(n).then(|| reply(1, 1)))), 67.0),
@@ -206,8 +198,7 @@ fn no_silence_is_overlooked() {
             lines(&|n| stamped(n + if n > 50 { 60 } else { 0 }, 1)),
             61.0,
         ),
-        ("ping -c 2 in a loop", lines(&burst), 73.0),
-        ("the same with long waits", lines(&slow_burst), 690.0),
+        ("ping -c 10 in a loop", lines(&burst), 121.0),
         (
             "more losses than half of all numbers",
             lines(&|n| reply(n + if n > 50 { 33_000 } else { 0 }, 1)),
@@ -626,7 +617,9 @@ fn only_a_break_between_files_of_one_host_is_a_pause() {
         let texts = [dated_command("a", 0, 9, 1..=9), dated_command(second_host, 400, 9, 1..=9)];
         let read = |text: &String| PingLog::read("log", text).expect("it can be read");
         let mut joined = Log::join(texts.iter().map(read).collect()).expect("a log");
-        joined.add_time_between(|one, next| one.sent.file != next.sent.file);
+        joined
+            .add_time_between(|one, next| one.sent.file != next.sent.file)
+            .expect("it is no loop");
         assert_eq!(joined.gaps().len(), pauses);
         assert_eq!(read(&texts.concat()).gaps().len(), pauses);
     }
@@ -777,4 +770,23 @@ fn pauses_at_both_ends_stay_apart_when_they_are_replayed_with_pings() {
         pauses: PauseLog::read("b", gc).ok(),
     };
     assert!(logs.to_conditions(&BaseConditions::default()).contains(r#"period = "2m 41s""#));
+}
+
+#[test]
+fn a_silence_that_reaches_into_the_long_waits_of_a_loop_is_refused() {
+    let lost = |start, sent| dated_command("a", start, sent, RangeInclusive::new(1, 0));
+    for (case, every, sent, fifth_command) in [
+        ("the last pings are lost", 60, 5, dated_command("a", 300, 5, 1..=3)),
+        ("the first pings are lost", 60, 5, dated_command("a", 300, 5, 3..=5)),
+        ("all pings are lost", 10, 2, lost(50, 2)),
+        ("the same with long waits", 100, 2, lost(500, 2)),
+        ("the machine freezes", 10, 2, String::new()),
+    ] {
+        let command = |number| match number {
+            5 => fifth_command.clone(),
+            _ => dated_command("a", every * number, sent, 1..=sent),
+        };
+        let error = PingLog::read("log", &String::from_iter((1..10).map(command))).expect_err(case);
+        assert!(error.reason.contains("a silence of unknown length near line"), "{case}");
+    }
 }
