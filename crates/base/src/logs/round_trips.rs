@@ -89,8 +89,41 @@ impl PingLog {
                 "expected lines such as: 64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.3 ms";
             return Err(file_error(file, "holds no replies of a ping", help));
         }
+        log.shorten_undated_commands();
         log.add_time_between(|_, next| next.begins == Begins::Command)?;
         Ok(log)
+    }
+
+    /// A command without any reply has no date, so its length was assumed. It cannot have taken
+    /// longer than the dates around it allow.
+    fn shorten_undated_commands(&mut self) {
+        let mut removed = 0.0;
+        // The index of the last ping with a date, and that date.
+        let mut last_dated: Option<(usize, f64)> = None;
+        for index in 0..self.entries.len() {
+            let Ping { sent, begins, .. } = self.entries[index];
+            if begins == Begins::Recording {
+                last_dated = None;
+            }
+            if let Some(until) = sent.time
+                && let Some((before, from)) = last_dated.replace((index, until.unix))
+                && from < until.unix
+            {
+                let available = (until.unix - from - self.entries[before].interval).max(0.0);
+                let undated = &mut self.entries[before + 1..index];
+                let assumed: f64 = undated.iter().map(|ping| ping.interval).sum();
+                let excess_share = (1.0 - available / assumed).max(0.0);
+                let mut excess = 0.0;
+                for ping in undated {
+                    ping.sent.at -= excess;
+                    excess += ping.interval * excess_share;
+                    ping.interval *= 1.0 - excess_share;
+                }
+                removed += excess;
+            }
+            self.entries[index].sent.at -= removed;
+        }
+        self.duration -= removed;
     }
 
     /// Inserts the breaks between the parts of a log, such as two `ping` commands. Until then, each
@@ -233,7 +266,9 @@ impl PingLog {
 
     /// The usual time between two pings.
     pub(crate) fn interval(&self) -> f64 {
-        match median(self.entries.iter().map(|ping| ping.interval)) {
+        // A loop can start thousands of failing commands in a second.
+        let answered = self.entries.iter().filter(|ping| ping.round_trip.is_some());
+        match median(answered.map(|ping| ping.interval)) {
             Some(median) if median > MIN_INTERVAL_SECONDS => median,
             _ => self.duration / self.entries.len() as f64,
         }

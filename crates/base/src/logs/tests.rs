@@ -198,7 +198,8 @@ fn no_silence_is_overlooked() {
             lines(&|n| stamped(n + if n > 50 { 60 } else { 0 }, 1)),
             61.0,
         ),
-        ("ping -c 10 in a loop", lines(&burst), 121.0),
+        ("ping -c 10 in a loop", lines(&burst), 61.0),
+        ("commands that fail at once", burst(1) + &error("connect").repeat(500) + &burst(3), 11.0),
         (
             "more losses than half of all numbers",
             lines(&|n| reply(n + if n > 50 { 33_000 } else { 0 }, 1)),
