@@ -125,9 +125,6 @@ impl Reader {
     fn add_failed_command(&mut self, lost_ping: Entry) {
         self.finish_command();
 
-        if let Some(previous) = self.finished.last() {
-            self.command.host = previous.host.clone();
-        }
         // Without a sequence number, the series would count as one of Windows.
         self.command.first_sequence = Some(1);
         self.command.entries.push(lost_ping);

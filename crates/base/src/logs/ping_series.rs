@@ -294,7 +294,7 @@ pub(super) fn join_series(file: &str, series: Vec<PingSeries>) -> PingLog {
 
     let mut last_host = String::new();
     for one in with_loops_joined(series) {
-        let is_same_host = one.host == last_host || one.host.is_empty();
+        let is_same_host = one.host == last_host || last_host.is_empty();
         last_host.clone_from(&one.host);
         one.append_to(&mut log, if is_same_host { Begins::Command } else { Begins::Recording });
     }
@@ -310,13 +310,20 @@ pub(super) fn join_series(file: &str, series: Vec<PingSeries>) -> PingLog {
     log
 }
 
-/// Joins the commands of a loop around `ping -c 1` to one series for each host.
+/// Sorts the commands by their hosts, so that a loop over several hosts does not cut the outage of
+/// one into pieces. The commands of a loop around `ping -c 1` become one series for each host.
 fn with_loops_joined(mut commands: Vec<PingSeries>) -> Vec<PingSeries> {
+    for index in 1..commands.len() {
+        if commands[index].host.is_empty() {
+            commands[index].host = commands[index - 1].host.clone();
+        }
+    }
+    commands.sort_by(|one, other| one.host.cmp(&other.host));
+
     let is_loop = commands.len() > 1 && commands.iter().all(|command| command.entries.len() == 1);
     if !is_loop {
         return commands;
     }
-    commands.sort_by(|one, other| one.host.cmp(&other.host));
 
     let mut joined: Vec<PingSeries> = Vec::new();
     for command in commands {

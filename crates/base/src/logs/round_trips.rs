@@ -151,11 +151,9 @@ impl PingLog {
         /// Among fewer breaks, the median does not tell a usual one from an unusual one.
         const MIN_BREAKS_FOR_USUAL_WAIT: usize = 3;
 
-        // A log has no `period` if it lacks dates, or joins the pings of several machines. In both
-        // cases, the wall clock cannot show breaks.
-        if self.period.is_none() {
-            return Ok(());
-        }
+        // A log of several hosts has no `period`. A break of one may be the turn of another.
+        let longest_freeze =
+            if self.period.is_some() { LONGEST_FREEZE_SECONDS } else { SHORTEST_BREAK_SECONDS };
         let breaks = self.breaks(is_boundary);
         let usual_wait = match median(breaks.values().copied()) {
             Some(median) if breaks.len() >= MIN_BREAKS_FOR_USUAL_WAIT => median.max(0.0),
@@ -165,7 +163,7 @@ impl PingLog {
         let all_waits = usual_wait * breaks.len() as f64;
         if usual_wait >= SHORTEST_BREAK_SECONDS && all_waits > NEGLIGIBLE_WAITS * self.duration {
             // In such a freeze, a whole command can be missing.
-            let freezes = 2.0 * usual_wait..=usual_wait + LONGEST_FREEZE_SECONDS;
+            let freezes = 2.0 * usual_wait..=usual_wait + longest_freeze;
             let freeze = breaks.keys().copied().find(|index| freezes.contains(&breaks[index]));
             if let Some(index) = self.outage_at_boundary(is_boundary).or(freeze) {
                 return Err(self.unmeasured_silence_error(index, usual_wait));
@@ -185,7 +183,7 @@ impl PingLog {
             if has_reply && usual_wait >= SHORTEST_BREAK_SECONDS {
                 skipped += length.clamp(0.0, usual_wait);
             }
-            if has_reply && extra_time > LONGEST_FREEZE_SECONDS {
+            if has_reply && extra_time > longest_freeze {
                 skipped += extra_time;
             } else if extra_time >= SHORTEST_BREAK_SECONDS {
                 ping.interval += extra_time;
@@ -234,11 +232,12 @@ impl PingLog {
         let mut breaks = BTreeMap::new();
         let mut last_dated = Position::default();
         for (index, ping) in self.entries.iter().enumerate() {
-            if ping.sent.time.is_some() {
+            if ping.sent.time.is_some() || ping.begins == Begins::Recording {
                 last_dated = ping.sent;
             }
             if let Some(next) = self.entries.get(index + 1)
                 && is_boundary(ping, next)
+                && next.begins != Begins::Recording
                 && let Some(from) = last_dated.time
                 && let Some(until) = next.sent.time
             {

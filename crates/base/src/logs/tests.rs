@@ -199,6 +199,11 @@ fn no_silence_is_overlooked() {
             61.0,
         ),
         ("ping -c 10 in a loop", lines(&burst), 61.0),
+        (
+            "the same over two hosts",
+            lines(&|n| burst(n) + &dated_command("b", 10 * n, 10, 1..=10)),
+            61.0,
+        ),
         ("commands that fail at once", burst(1) + &error("connect").repeat(500) + &burst(3), 11.0),
         (
             "more losses than half of all numbers",
