@@ -172,9 +172,14 @@ impl PingLog {
 
         let mut added = 0.0;
         let mut skipped = 0.0;
+        let mut was_stopped = false;
         for (index, ping) in self.entries.iter_mut().enumerate() {
             // What was added for earlier breaks makes this ping later.
             ping.sent.at += added;
+            if was_stopped && ping.begins != Begins::Nothing {
+                ping.begins = Begins::Recording;
+                was_stopped = false;
+            }
 
             let Some(&length) = breaks.get(&index) else { continue };
             let has_reply = ping.round_trip.is_some();
@@ -185,6 +190,7 @@ impl PingLog {
             }
             if has_reply && extra_time > longest_freeze {
                 skipped += extra_time;
+                was_stopped = true;
             } else if extra_time >= SHORTEST_BREAK_SECONDS {
                 ping.interval += extra_time;
                 added += extra_time;

@@ -796,3 +796,9 @@ fn a_silence_that_reaches_into_the_long_waits_of_a_loop_is_refused() {
         assert!(error.reason.contains("a silence of unknown length near line"), "{case}");
     }
 }
+
+#[test]
+fn single_losses_before_and_after_a_skipped_break_are_no_outage() {
+    let text = dated_command("a", 0, 101, 1..=100) + &dated_command("a", 9000, 100, 2..=100);
+    assert_eq!(longest_silence(&text), 0.0);
+}
