@@ -16,6 +16,7 @@
 //! Usually `ping` sends at a fixed rate. Two kinds of series wait for each reply instead, so a loss
 //! takes longer there: those of Windows, and a loop of the shell around `ping -c 1`.
 
+use super::round_trips::LONGEST_FREEZE_SECONDS;
 use super::timestamp::DAY;
 use super::{Begins, MIN_INTERVAL_SECONDS, Ping, PingLog, Position, Timestamp, median};
 use crate::config::FileError;
@@ -357,7 +358,10 @@ impl PingSeries {
     /// takes its time, but counts neither as a reply nor as a loss.
     fn append_to(self, log: &mut PingLog, mut begins: Begins) {
         let timed = self.timed_pings();
-        let intervals = self.intervals(&timed, &mut log.notes);
+        let mut intervals = self.intervals(&timed, &mut log.notes);
+        if self.is_loop {
+            log.note_skipped(self.skip_long_breaks(&mut intervals));
+        }
 
         // A ping without a date gets one by counting on from the ping before it.
         let mut next_time = self.start_time(&timed, &intervals);
@@ -371,6 +375,24 @@ impl PingSeries {
             next_time = sent.plus(interval).time;
             log.duration += interval;
         }
+    }
+
+    /// Removes the times in which a loop was stopped from its `intervals`, and returns their sum.
+    /// As between other commands, a break that may belong to an outage stays.
+    fn skip_long_breaks(&self, intervals: &mut [f64]) -> f64 {
+        let usual = median(intervals.iter().copied()).unwrap_or_default();
+        let mut skipped = 0.0;
+        for (index, interval) in intervals.iter_mut().enumerate() {
+            let lost = self.entries[index + 1..].iter().take_while(|entry| !entry.has_reply());
+            if *interval - usual > LONGEST_FREEZE_SECONDS
+                && self.entries[index].has_reply()
+                && lost.count() < 2
+            {
+                skipped += *interval - usual;
+                *interval = usual;
+            }
+        }
+        skipped
     }
 
     /// For each ping, the time until the next one. What has to be assumed is added to `notes`.

@@ -18,6 +18,9 @@ use crate::units::numbers::{short_duration, sort_by_number};
 /// A reply is slow if it takes this much longer than the median.
 const SLOW_SECONDS: f64 = 0.05;
 
+/// After a longer break between two commands, somebody has probably stopped `ping`.
+pub(super) const LONGEST_FREEZE_SECONDS: f64 = 600.0;
+
 /// Pings, of which at least one has a reply.
 pub type PingLog = Log<Ping>;
 
@@ -145,7 +148,6 @@ impl PingLog {
     ) -> Result<(), FileError> {
         /// Skipping usual waits of up to this share of a log hardly changes how often events occur.
         const NEGLIGIBLE_WAITS: f64 = 0.1;
-        const LONGEST_FREEZE_SECONDS: f64 = 600.0;
         /// A break below this may only come from time stamps in whole seconds.
         const SHORTEST_BREAK_SECONDS: f64 = 1.0;
         /// Among fewer breaks, the median does not tell a usual one from an unusual one.
@@ -198,13 +200,17 @@ impl PingLog {
         }
 
         self.duration += added;
+        self.note_skipped(skipped);
+        Ok(())
+    }
+
+    pub(super) fn note_skipped(&mut self, skipped: f64) {
         if skipped > 0.0 {
             self.notes.push(format!(
                 "Skipped {} in which ping was not running.",
                 short_duration(skipped)
             ));
         }
-        Ok(())
     }
 
     /// The index of the first ping before a boundary that two lost pings in a row touch.

@@ -802,3 +802,12 @@ fn single_losses_before_and_after_a_skipped_break_are_no_outage() {
     let text = dated_command("a", 0, 101, 1..=100) + &dated_command("a", 9000, 100, 2..=100);
     assert_eq!(longest_silence(&text), 0.0);
 }
+
+#[test]
+fn a_long_break_in_a_loop_of_single_pings_is_skipped() {
+    let text: String =
+        (0..9).chain(3609..3620).map(|at| dated_command("a", at, 1, 1..=1)).collect();
+    let log = PingLog::read("log", &text).expect("it can be read");
+    assert!(log.gaps().is_empty());
+    assert_eq!(log.notes, ["Skipped 60 min in which ping was not running."]);
+}
