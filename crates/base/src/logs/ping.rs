@@ -67,6 +67,12 @@ impl Reader {
         // `Pinging db with 32 bytes of data:`. The next command may have another address.
         if !self.is_numbered && line.trim_end().ends_with(':') {
             self.address = None;
+            if let Some(host) = address_in(line).map(|address| address.to_string()) {
+                if !self.command.host.is_empty() && self.command.host != host {
+                    self.finish_command();
+                }
+                self.command.host = host;
+            }
         }
 
         let sequence = sequence_number(line);
@@ -137,10 +143,7 @@ impl Reader {
         if entry.round_trip.is_none() {
             return Ok(());
         }
-        let address = line.split_whitespace().rev().find_map(|word| {
-            word.trim_end_matches([':', ',']).trim_matches(['(', ')']).parse().ok()
-        });
-        let Some(address) = address else { return Ok(()) };
+        let Some(address) = address_in(line) else { return Ok(()) };
         let first_address = *self.address.get_or_insert(address);
         if address == first_address {
             return Ok(());
@@ -176,6 +179,13 @@ impl Reader {
             self.finished.push(command);
         }
     }
+}
+
+/// The last address in a line.
+fn address_in(line: &str) -> Option<IpAddr> {
+    line.split_whitespace().rev().find_map(|word| {
+        word.trim_end_matches([':', ',']).trim_matches(['(', ')', '[', ']']).parse().ok()
+    })
 }
 
 /// The number in `icmp_seq=3`, `seq=3`, `icmp_seq 3` or `icmp_req=3`.

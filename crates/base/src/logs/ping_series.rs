@@ -331,7 +331,8 @@ fn with_loops_joined(mut commands: Vec<PingSeries>) -> Vec<PingSeries> {
         match joined.last_mut() {
             Some(series) if series.host == command.host => {
                 series.entries.extend(command.entries);
-                series.is_loop = true;
+                // Windows numbers no pings, and its losses take the same time in a loop.
+                series.is_loop |= command.first_sequence.is_some();
             }
             _ => joined.push(command),
         }

@@ -811,3 +811,14 @@ fn a_long_break_in_a_loop_of_single_pings_is_skipped() {
     assert!(log.gaps().is_empty());
     assert_eq!(log.notes, ["Skipped 60 min in which ping was not running."]);
 }
+
+#[test]
+fn outages_of_two_hosts_are_not_one_on_windows() {
+    let heading = |host| format!("Pinging db [192.0.2.{host}] with 32 bytes of data:\n");
+    let reply = |host| format!("Reply from 192.0.2.{host}: bytes=32 time=9ms TTL=57\n");
+    let outage = "Request timed out.\n".repeat(2);
+    for (second, seconds) in [(1, 21.0), (2, 10.0)] {
+        let text = heading(1) + &reply(1) + &outage + &heading(second) + &outage + &reply(second);
+        assert_eq!(longest_silence(&text), seconds);
+    }
+}
