@@ -216,7 +216,8 @@ fn is_reply(line: &str) -> bool {
 
 /// Whether `ping` gives up with this line: `ping: connect: Network is unreachable`.
 fn is_fatal_error(line: &str) -> bool {
-    line.contains("ping: ") && !is_reply(line) && !line.to_lowercase().contains("warning")
+    let goes_on = |word: &&str| line.to_lowercase().contains(word);
+    line.contains("ping: ") && !is_reply(line) && !["warning", "recvmsg"].iter().any(goes_on)
 }
 
 /// Windows reports a lost ping in a sentence, in any language. Its other lines have no full stop,

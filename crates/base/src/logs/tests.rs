@@ -236,6 +236,7 @@ fn no_silence_is_overlooked() {
             ),
             3.0,
         ),
+        ("an error that ping survives", reply(1, 1) + &error("recvmsg") + &reply(12, 1), 11.0),
         ("a frozen machine", lines(&|n| stamped(n + if n > 50 { 60 } else { 0 }, n)), 61.0),
         (
             "one that loses a ping",
