@@ -176,11 +176,14 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
         log.hosts.extend(series.metric.get("instance").cloned());
         let interval = series.step();
         let mut begins = Begins::Recording;
-        for (time, duration) in series.durations() {
+        // A failed probe counts as one of no duration, even if the series has no sample for it.
+        let failures = failure_times.iter().map(|time| (*time, 0.0));
+        let mut probes = Vec::from_iter(failures.chain(series.durations()));
+        sort_by_number(&mut probes, |(time, _)| *time);
+        probes.dedup_by_key(|(time, _)| *time);
+        for &(time, duration) in &probes {
             // A phase that a probe has not completed has a duration of 0.
-            let is_lost = duration == 0.0
-                || timeout.is_some_and(|timeout| duration >= timeout)
-                || failure_times.binary_search_by(|failed| failed.total_cmp(&time)).is_ok();
+            let is_lost = duration == 0.0 || timeout.is_some_and(|timeout| duration >= timeout);
             let sent = Position {
                 at: log.duration,
                 time: Timestamp::from_unix(time),
@@ -196,7 +199,9 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
             log.duration += interval;
         }
 
-        missing += missing_samples(series);
+        for pair in probes.windows(2) {
+            missing += missing_samples(pair[1].0 - pair[0].0, interval);
+        }
     }
 
     if has_guessed_timeout {
@@ -212,11 +217,9 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
     Ok(log)
 }
 
-/// How many steps between the first and the last sample have no valid duration.
-fn missing_samples(series: &Series) -> f64 {
-    let Some(period) = period_of(&[series]) else { return 0.0 };
-    let expected = libm::round((period.until.unix - period.from.unix) / series.step()) + 1.0;
-    expected - series.durations().count() as f64
+/// How many samples are missing between two that are `distance` apart.
+fn missing_samples(distance: f64, step: f64) -> f64 {
+    (libm::round(distance / step) - 1.0).max(0.0)
 }
 
 /// Guesses the duration from which a probe counts as failed. A failed probe takes as long as its

@@ -370,6 +370,7 @@ fn range_queries_are_read() {
         (&[(icmp, "setup", "1 1"), (icmp, "rtt", "0.002 0")][..], "0:2 15:lost"),
         (&[(probe, "", "0.002 NaN 5.001 0.8")], "0:2 15:lost 30:800"),
         (&[(probe, "", "0.002 5"), ("probe_success", "", "0 1")], "0:lost 15:5000"),
+        (&[(probe, "", "0.002 NaN"), ("probe_success", "", "1 0")], "0:2 15:lost"),
     ] {
         assert_eq!(pings(&response(series)), expected);
     }
