@@ -83,7 +83,9 @@ pub(super) fn read_scrape(file: &str, text: &str) -> Result<PauseLog, FileError>
 impl Histograms {
     /// Adds to a counter. `limit` is its label `le`.
     pub(super) fn add(&mut self, name: &str, limit: &str, value: f64) {
-        *self.totals.entry((name.to_owned(), limit.to_owned())).or_default() += value;
+        // Some versions write `1.0` for the bucket that others call `1`.
+        let limit = limit.parse::<f64>().map_or(limit.to_owned(), |number| number.to_string());
+        *self.totals.entry((name.to_owned(), limit)).or_default() += value;
     }
 
     /// The value of a series that is no bucket, and so has no label `le`.

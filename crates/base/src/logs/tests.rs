@@ -824,3 +824,9 @@ fn outages_of_two_hosts_are_not_one_on_windows() {
         assert_eq!(longest_silence(&text), seconds);
     }
 }
+
+#[test]
+fn the_spelling_of_a_limit_does_not_matter() {
+    let series = [("job=a le=1", "0 1"), ("job=b le=1.0", "0 1")];
+    assert_eq!(pause_lengths(&labelled_series("a_seconds_bucket", &series)), [1.0, 1.0]);
+}
