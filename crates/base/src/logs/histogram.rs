@@ -154,7 +154,7 @@ impl Histograms {
     }
 
     /// The name of a preferred histogram, or of the only one.
-    fn choose(&self) -> Option<&str> {
+    pub(super) fn choose(&self) -> Option<&str> {
         let mut names: Vec<&str> =
             self.totals.keys().filter_map(|(name, _)| name.strip_suffix("_bucket")).collect();
         names.dedup();

@@ -293,17 +293,20 @@ fn pauses_from_histograms(file: &str, all: &[Series]) -> Result<PauseLog, FileEr
     }
 
     let mut histograms = Histograms::default();
-    let mut seconds = 0.0;
     for machine in by_machine(all.iter()) {
         let Some(period) = period_of(&machine) else { continue };
-        seconds += period.until.unix - period.from.unix;
         let restarts = restart_times(&machine);
         for series in machine {
             let increase = increase_of(series, period.from, &restarts);
             histograms.add(series.name(), series.label("le"), increase);
         }
     }
-    histograms.to_pauses(file, seconds)
+
+    // Other metrics have other labels, which would count as further machines.
+    let chosen =
+        all.iter().filter(|series| series.name().strip_suffix("_bucket") == histograms.choose());
+    let periods = by_machine(chosen).into_iter().filter_map(|machine| period_of(&machine));
+    histograms.to_pauses(file, periods.map(|period| period.until.unix - period.from.unix).sum())
 }
 
 /// The times at which any bucket of a machine has fallen, in ascending order. A restart resets all

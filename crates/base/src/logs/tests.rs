@@ -830,3 +830,10 @@ fn the_spelling_of_a_limit_does_not_matter() {
     let series = [("job=a le=1", "0 1"), ("job=b le=1.0", "0 1")];
     assert_eq!(pause_lengths(&labelled_series("a_seconds_bucket", &series)), [1.0, 1.0]);
 }
+
+#[test]
+fn other_metrics_do_not_make_a_histogram_cover_more_time() {
+    let series = [("le=1", "0 1"), ("__name__=http_seconds_bucket uri=/ le=1", "0 1")];
+    let log = PauseLog::read("log", &labelled_series("jvm_gc_pause_seconds_bucket", &series));
+    assert_eq!(log.expect("it has a pause").duration, 15.0);
+}
