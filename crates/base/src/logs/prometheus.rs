@@ -139,9 +139,17 @@ fn by_machine<'a>(all: impl Iterator<Item = &'a Series>) -> Vec<Vec<&'a Series>>
     machines.into_values().collect()
 }
 
+/// The times at which any of these series has a sample, in ascending order.
+fn sample_times(machine: &[&Series]) -> Vec<f64> {
+    let mut times =
+        sorted(machine.iter().flat_map(|series| series.samples()).map(|(time, _)| time));
+    times.dedup();
+    times
+}
+
 /// The time from the first to the last sample of these series.
 fn period_of(machine: &[&Series]) -> Option<TimeRange<Timestamp>> {
-    let times = sorted(machine.iter().flat_map(|series| series.samples()).map(|(time, _)| time));
+    let times = sample_times(machine);
     let from = Timestamp { unix: *times.first()?, offset: 0.0 };
     let until = Timestamp { unix: *times.last()?, offset: 0.0 };
     Some(TimeRange { from, until })
@@ -311,11 +319,15 @@ fn pauses_from_histograms(file: &str, all: &[Series]) -> Result<PauseLog, FileEr
 
 /// The times at which any bucket of a machine has fallen, in ascending order. A restart resets all
 /// of its counters, but some may have caught up by the next sample.
+///
+/// A series that was absent only comes back with its next pause, which says nothing about the time.
 fn restart_times(machine: &[&Series]) -> Vec<f64> {
+    let samples = sample_times(machine);
+    let index_of = |time: f64| samples.partition_point(|sample| *sample < time);
     let mut times = Vec::new();
     for series in machine.iter().filter(|series| !series.label("le").is_empty()) {
-        for ((_, before), (time, count)) in series.samples().zip(series.samples().skip(1)) {
-            if count < before {
+        for ((from, before), (time, count)) in series.samples().zip(series.samples().skip(1)) {
+            if count < before && index_of(time) == index_of(from) + 1 {
                 times.push(time);
             }
         }

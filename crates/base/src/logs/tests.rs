@@ -837,3 +837,9 @@ fn other_metrics_do_not_make_a_histogram_cover_more_time() {
     let log = PauseLog::read("log", &labelled_series("jvm_gc_pause_seconds_bucket", &series));
     assert_eq!(log.expect("it has a pause").duration, 15.0);
 }
+
+#[test]
+fn a_series_that_comes_back_after_a_restart_is_no_second_restart() {
+    let series = [("gc=young le=1", "50 1 2 3"), ("gc=old le=1", "9 - - 1")];
+    assert_eq!(pause_lengths(&labelled_series("a_seconds_bucket", &series)), [1.0; 4]);
+}
