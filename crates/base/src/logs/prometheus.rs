@@ -32,6 +32,12 @@ const DETAIL_LABELS: [&str; 7] = ["__name__", "phase", "action", "cause", "gc", 
 /// The name of a series from which a function in the query has removed it.
 const UNNAMED: &str = "";
 
+/// The counter of the time that all pauses have taken.
+const SUM: &str = "jvm_gc_pause_seconds_sum";
+
+/// A larger value is not a duration.
+const MAX_SECONDS: f64 = 1e9;
+
 #[derive(Deserialize)]
 struct Series {
     /// Its labels.
@@ -72,7 +78,7 @@ impl Series {
 
     /// The samples whose values are small enough to be seconds.
     fn durations(&self) -> impl Iterator<Item = (f64, f64)> {
-        self.samples().filter(|(_, value)| *value < 1e9)
+        self.samples().filter(|(_, value)| *value < MAX_SECONDS)
     }
 
     /// The time between two samples.
@@ -219,9 +225,7 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
                 .into(),
         );
     }
-    if missing > 0.0 {
-        log.notes.push(format!("Skipped {}.", counted(missing, "missing sample")));
-    }
+    note_missing(&mut log, missing);
     Ok(log)
 }
 
@@ -243,7 +247,6 @@ fn guess_timeout(series: &Series) -> Option<f64> {
 
 /// Reads pauses from histograms, from the maxima of Micrometer, or from its sums.
 pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
-    const SUM: &str = "jvm_gc_pause_seconds_sum";
     let all = read_series(file, text)?;
     let has_buckets = all.iter().any(|series| !series.label("le").is_empty());
     if has_buckets {
@@ -253,31 +256,46 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     let mut log = PauseLog::new(file);
     let metrics = ["jvm_gc_pause_seconds_max", "jvm_gc_pause_seconds", SUM];
     let machines = select(&all, &metrics, &mut log)?;
-    let first_series = machines[0][0];
-    let is_sum = first_series.name() == SUM;
-    let step = first_series.step();
+    let is_sum = machines[0][0].name() == SUM;
+    let longest_series = machines.iter().flatten().max_by_key(|series| series.values.len());
+    let step = longest_series.expect("there is at least one").step();
 
+    let mut skipped = 0.0;
     for machine in machines {
-        let Some(TimeRange { from: first, until: last }) = period_of(&machine) else { continue };
-        // Lower quantiles would show the same pauses again.
-        let highest = machine.iter().map(|series| series.quantile()).fold(0.0, f64::max);
-        for series in machine.into_iter().filter(|series| series.quantile() == highest) {
-            let cause = match series.label("action") {
-                "" => "GC",
-                action => action.trim_start_matches("end of "),
+        let mut last_time = None;
+        for (time, mut pauses) in pauses_by_sample(&machine) {
+            // A sample covers the time before it, so the log starts one step before the first one.
+            let mut covered = last_time.replace(time).map_or(step, |last| time - last);
+            let paused: f64 = pauses.iter().map(|pause| pause.length).sum();
+
+            // A pause can be the very reason why samples are missing, if it spans them all.
+            // Otherwise nothing is known of that time, and a sum contains any number of pauses.
+            let missing = missing_samples(covered, step);
+            if paused < (missing - 1.0) * step {
+                skipped += missing;
+                covered = step;
+                if is_sum {
+                    pauses.clear();
+                }
+            }
+            log.duration += covered;
+
+            if is_sum {
+                // They count as one, with the cause of the longest.
+                sort_by_number(&mut pauses, |pause| pause.length);
+                pauses = Vec::from_iter(
+                    pauses.pop().map(|longest| LoggedPause { length: paused, ..longest }),
+                );
+            }
+            let end = Position {
+                at: log.duration,
+                time: Timestamp::from_unix(time),
+                ..Position::default()
             };
-            let pauses =
-                if is_sum { pauses_from_sums(series, first) } else { pauses_from_maxima(series) };
-            for (time, length) in pauses {
-                // A sample covers the step before it, so the log starts one step earlier than its
-                // first sample. The pause is taken to end at the time of its sample.
-                let at = log.duration + step + time - first.unix;
-                let end = Position { at, time: Timestamp::from_unix(time), ..Position::default() };
-                let start = end.plus(-length);
-                log.entries.push(LoggedPause { start, length, cause: printable(cause) });
+            for pause in pauses {
+                log.entries.push(LoggedPause { start: end.plus(-pause.length), ..pause });
             }
         }
-        log.duration += step + last.unix - first.unix;
     }
     sort_by_number(&mut log.entries, |entry| entry.start.at);
 
@@ -289,7 +307,42 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     } else {
         format!("It shows at most one pause of each kind in {one_step}.")
     });
+    note_missing(&mut log, skipped);
     Ok(log)
+}
+
+fn note_missing<T>(log: &mut Log<T>, samples: f64) {
+    if samples > 0.0 {
+        log.notes.push(format!("Skipped {}.", counted(samples, "missing sample")));
+    }
+}
+
+/// The time of each sample of a machine, with the pauses that it reveals. They have no start yet.
+fn pauses_by_sample(machine: &[&Series]) -> Vec<(f64, Vec<LoggedPause>)> {
+    let mut samples =
+        Vec::from_iter(sample_times(machine).into_iter().map(|time| (time, Vec::new())));
+    let Some(&(log_start, _)) = samples.first() else { return samples };
+    let restarts = restart_times(machine);
+
+    // Lower quantiles would show the same pauses again.
+    let highest = machine.iter().map(|series| series.quantile()).fold(0.0, f64::max);
+    for series in machine.iter().filter(|series| series.quantile() == highest) {
+        let cause = match series.label("action") {
+            "" => "GC",
+            action => action.trim_start_matches("end of "),
+        };
+        let mut pauses = match series.name() {
+            SUM => increases_of(series, log_start, &restarts),
+            _ => pauses_from_maxima(series),
+        };
+        pauses.retain(|&(_, length)| length > 0.0 && length < MAX_SECONDS);
+        for (time, length) in pauses {
+            let index = samples.partition_point(|(sample, _)| *sample < time);
+            let pause = LoggedPause { start: Position::default(), length, cause: printable(cause) };
+            samples[index].1.push(pause);
+        }
+    }
+    samples
 }
 
 /// The pauses by which the counters of histograms have grown.
@@ -305,7 +358,8 @@ fn pauses_from_histograms(file: &str, all: &[Series]) -> Result<PauseLog, FileEr
         let Some(period) = period_of(&machine) else { continue };
         let restarts = restart_times(&machine);
         for series in machine {
-            let increase = increase_of(series, period.from, &restarts);
+            let increases = increases_of(series, period.from.unix, &restarts);
+            let increase = increases.iter().map(|(_, increase)| increase).sum();
             histograms.add(series.name(), series.label("le"), increase);
         }
     }
@@ -317,7 +371,7 @@ fn pauses_from_histograms(file: &str, all: &[Series]) -> Result<PauseLog, FileEr
     histograms.to_pauses(file, periods.map(|period| period.until.unix - period.from.unix).sum())
 }
 
-/// The times at which any bucket of a machine has fallen, in ascending order. A restart resets all
+/// The times at which any counter of a machine has fallen, in ascending order. A restart resets all
 /// of its counters, but some may have caught up by the next sample.
 ///
 /// A series that was absent only comes back with its next pause, which says nothing about the time.
@@ -325,7 +379,9 @@ fn restart_times(machine: &[&Series]) -> Vec<f64> {
     let samples = sample_times(machine);
     let index_of = |time: f64| samples.partition_point(|sample| *sample < time);
     let mut times = Vec::new();
-    for series in machine.iter().filter(|series| !series.label("le").is_empty()) {
+    for series in
+        machine.iter().filter(|series| !series.label("le").is_empty() || series.name() == SUM)
+    {
         for ((from, before), (time, count)) in series.samples().zip(series.samples().skip(1)) {
             if count < before && index_of(time) == index_of(from) + 1 {
                 times.push(time);
@@ -335,20 +391,21 @@ fn restart_times(machine: &[&Series]) -> Vec<f64> {
     sorted(times.into_iter())
 }
 
-/// By how much a counter has grown. It starts at zero after a restart, and if it appears after
-/// `log_start`.
-fn increase_of(series: &Series, log_start: Timestamp, restarts: &[f64]) -> f64 {
+/// By how much a counter has grown at each of its samples. It starts at zero after a restart, and
+/// if it appears after `log_start`.
+fn increases_of(series: &Series, log_start: f64, restarts: &[f64]) -> Vec<(f64, f64)> {
     let restarts_until = |time: f64| restarts.partition_point(|restart| *restart <= time);
-    let Some((mut last_time, mut last_count)) = series.samples().next() else { return 0.0 };
-    let appears_later = series.values[0].0 > log_start.unix;
-    let mut increase = if appears_later { last_count } else { 0.0 };
-    for (time, count) in series.samples().skip(1) {
-        let has_restarted = count < last_count || restarts_until(time) > restarts_until(last_time);
-        increase += if has_restarted { count } else { count - last_count };
-        last_time = time;
-        last_count = count;
+    let mut increases = Vec::new();
+    if let Some(first) = series.samples().next()
+        && series.values[0].0 > log_start
+    {
+        increases.push(first);
     }
-    increase
+    for ((from, before), (time, count)) in series.samples().zip(series.samples().skip(1)) {
+        let has_restarted = count < before || restarts_until(time) > restarts_until(from);
+        increases.push((time, if has_restarted { count } else { count - before }));
+    }
+    increases
 }
 
 /// The time and the length of a pause for each change of the maximum, unless it becomes 0.
@@ -363,43 +420,6 @@ fn pauses_from_maxima(series: &Series) -> Vec<(f64, f64)> {
             pauses.push((time, maximum));
         }
         previous = maximum;
-    }
-    pauses
-}
-
-/// The time and the length of a pause for each increase of the sum. So 3.0, 3.2, 3.2, 3.7 means
-/// pauses of 0.2 s and 0.5 s.
-///
-/// A sum at `log_start` consists of pauses from before the log. A series that begins later has
-/// appeared with its first pause, so its first value counts.
-///
-/// The increase across missing samples contains the usual pauses of that time. Only these are
-/// subtracted, because a long pause may be the very reason why the samples are missing.
-fn pauses_from_sums(series: &Series, log_start: Timestamp) -> Vec<(f64, f64)> {
-    let step = series.step();
-    let steps_between = |from: f64, until: f64| libm::round((until - from) / step).max(1.0);
-    let mut increases = Vec::new();
-    for ((from, before), (until, sum)) in series.durations().zip(series.durations().skip(1)) {
-        if sum >= before && steps_between(from, until) == 1.0 {
-            increases.push(sum - before);
-        }
-    }
-    let usual_increase = increases.iter().sum::<f64>() / increases.len().max(1) as f64;
-
-    let mut pauses = Vec::new();
-    let mut previous = None;
-    for (time, sum) in series.durations() {
-        let length = match previous {
-            Some((from, before)) if sum >= before => {
-                sum - before - (steps_between(from, time) - 1.0) * usual_increase
-            }
-            // The series has just appeared, or the process has restarted.
-            _ => sum,
-        };
-        if length > 0.0 && time != log_start.unix {
-            pauses.push((time, length));
-        }
-        previous = Some((time, sum));
     }
     pauses
 }

@@ -730,9 +730,32 @@ fn buckets_start_at_zero_when_they_appear_and_when_their_machine_restarts() {
 
 #[test]
 fn missing_samples_of_a_sum_neither_invent_a_long_pause_nor_hide_one() {
-    for (values, longest) in [("0 1 2 - - - 6", 1.0), ("0 1 2 - - - 55", 50.0)] {
+    for (values, lengths, duration) in [
+        ("0 1 2 - - - 6", &[1.0, 1.0][..], 60.0),
+        ("0 1 2 - - - 22", &[1.0, 1.0], 60.0),
+        ("90 91 92 - - - 4", &[1.0, 1.0], 60.0),
+        ("0 1 2 - - - 55", &[1.0, 1.0, 53.0], 105.0),
+        ("0 1 2 - 14", &[1.0, 1.0, 12.0], 75.0),
+    ] {
         let text = labelled_series("jvm_gc_pause_seconds_sum", &[("", values)]);
-        assert_eq!(pause_lengths(&text), [1.0, 1.0, longest]);
+        assert_eq!(pause_lengths(&text), lengths, "{values}");
+        assert_eq!(PauseLog::read("log", &text).expect(values).duration, duration, "{values}");
+    }
+}
+
+#[test]
+fn missing_samples_of_a_maximum_are_no_healthy_time() {
+    let text = labelled_series("jvm_gc_pause_seconds_max", &[("", "0 1 0 - - - 2")]);
+    let log = PauseLog::read("log", &text).expect("it has pauses");
+    assert_eq!((log.entries.len(), log.duration), (2, 60.0));
+    assert_eq!(log.notes[1], "Skipped 3 missing samples.");
+}
+
+#[test]
+fn the_increases_of_all_sums_in_one_step_are_one_pause() {
+    for (old, length) in [("7 9", 3.0), ("- 2", 3.0), ("NaN 500", 1.0)] {
+        let series = [("gc=young", "4 5"), ("gc=old", old)];
+        assert_eq!(pause_lengths(&labelled_series("jvm_gc_pause_seconds_sum", &series)), [length]);
     }
 }
 
