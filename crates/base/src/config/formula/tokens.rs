@@ -127,7 +127,11 @@ fn number_or_duration(rest: &str) -> Result<(Token, usize), FormulaError> {
     let number_end = number_length(rest);
     let unit = rest[number_end..].strip_prefix(['%', '/']).unwrap_or(&rest[number_end..]);
     let with_unit = rest.len() - unit.len() + path_length(unit);
-    if let number @ FormulaValue::Number(_) = FormulaValue::from_text(&rest[..with_unit]) {
+    // `6/min(a, b)` is a division, and no rate.
+    let is_call = rest[with_unit..].trim_start().starts_with('(');
+    if !is_call
+        && let number @ FormulaValue::Number(_) = FormulaValue::from_text(&rest[..with_unit])
+    {
         return Ok((Token::Value(number), with_unit));
     }
 
@@ -177,5 +181,18 @@ fn duration_length(text: &str) -> usize {
             return text.len() - rest.len();
         }
         rest = unit.trim_start_matches(char::is_alphabetic);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn min_after_a_slash_is_a_minute_unless_it_has_arguments() {
+        for (text, number) in [("6/min", 0.1), ("6/min(2, 3)", 6.0)] {
+            let (first, _) = next_token(text).expect(text);
+            assert_eq!(first, Token::Value(FormulaValue::Number(number)));
+        }
     }
 }
