@@ -1,5 +1,5 @@
 //! A child process that answers each line with one line. Whatever it does, it cannot make hbsim
-//! wait for ever, except on Windows by not reading its input.
+//! wait for ever.
 //!
 //! Questions go to its standard input, and answers come from its standard output. What it *prints*
 //! is its standard error, which hbsim passes on or keeps for a trace.

@@ -1,15 +1,17 @@
 //! How each operating system starts a command, exchanges lines with it, and ends it.
 //!
-//! Both modules offer the same four things:
+//! Both systems offer the same four things:
 //!
 //! - `shell` prepares a command, and `kill_with_children` ends it with all that it has started.
 //! - `Input` writes to a pipe, and `Lines` reads from one. The standard library has no timeouts for
-//!   pipes, so Unix uses `poll`, and Windows reads in a thread.
+//!   pipes, so Unix uses `poll`, and Windows uses threads.
 
 #[cfg(unix)]
 pub(crate) use unix::{Input, Lines, kill_with_children, shell};
 #[cfg(windows)]
-pub(crate) use windows::{Input, Lines, kill_with_children, shell};
+pub(crate) use windows::{Lines, kill_with_children, shell};
+#[cfg(windows)]
+pub(crate) use writing_thread::Input;
 
 /// An answer can send large packets to many nodes. But output without an end must not fill memory.
 const LONGEST_LINE: usize = 64 << 20;
@@ -130,9 +132,9 @@ mod unix {
 
 #[cfg(windows)]
 mod windows {
-    use std::io::{self, BufRead, BufReader, Read, Write};
+    use std::io::{BufRead, BufReader, Read};
     use std::os::windows::process::CommandExt;
-    use std::process::{Child, ChildStdin, Command};
+    use std::process::{Child, Command};
     use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
     use std::time::Duration;
 
@@ -147,19 +149,6 @@ mod windows {
     pub(crate) fn kill_with_children(child: &Child) {
         let id = child.id().to_string();
         let _ = Command::new("taskkill").args(["/F", "/T", "/PID", &id]).output();
-    }
-
-    /// A write to a pipe cannot be given up here, so it has no time limit.
-    pub(crate) struct Input(ChildStdin);
-
-    impl Input {
-        pub(crate) fn of(pipe: ChildStdin) -> Input {
-            Input(pipe)
-        }
-
-        pub(crate) fn write_within(&mut self, bytes: &[u8], _: Duration) -> io::Result<usize> {
-            self.0.write_all(bytes).map(|()| bytes.len())
-        }
     }
 
     /// About as many lines as a pipe holds.
@@ -188,5 +177,58 @@ mod windows {
         pub(crate) fn next_within(&mut self, timeout: Duration) -> Result<Line, RecvTimeoutError> {
             self.0.recv_timeout(timeout)
         }
+    }
+}
+
+/// Only Windows needs this, but it is tested everywhere.
+#[cfg(any(windows, test))]
+mod writing_thread {
+    use std::io::{self, ErrorKind, Write};
+    use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};
+    use std::thread;
+    use std::time::Duration;
+
+    /// A write to a pipe cannot be given up, so a thread does it. After a drop, the thread writes
+    /// what is left and closes the pipe.
+    pub(crate) struct Input(SyncSender<Vec<u8>>);
+
+    impl Input {
+        pub(crate) fn of(mut pipe: impl Write + Send + 'static) -> Input {
+            let (sender, lines) = sync_channel::<Vec<u8>>(1);
+            thread::spawn(move || lines.iter().try_for_each(|line| pipe.write_all(&line)));
+            Input(sender)
+        }
+
+        /// Returns how many bytes it has taken: all, or none while earlier ones are stuck.
+        pub(crate) fn write_within(
+            &mut self,
+            bytes: &[u8],
+            timeout: Duration,
+        ) -> io::Result<usize> {
+            match self.0.try_send(bytes.to_vec()) {
+                Ok(()) => Ok(bytes.len()),
+                Err(TrySendError::Full(_)) => {
+                    thread::sleep(timeout);
+                    Ok(0)
+                }
+                Err(TrySendError::Disconnected(_)) => Err(ErrorKind::BrokenPipe.into()),
+            }
+        }
+    }
+
+    #[test]
+    fn a_pipe_that_is_not_read_blocks_no_caller_and_loses_nothing() -> io::Result<()> {
+        let (reader, writer) = io::pipe()?;
+        let mut input = Input::of(writer);
+        let line = vec![b'a'; 2 << 20];
+        let mut taken = 0;
+        for _ in 0..3 {
+            taken += input.write_within(&line, Duration::ZERO)?;
+        }
+        drop(input);
+
+        assert!((1..3).contains(&(taken / line.len())));
+        assert_eq!(io::read_to_string(reader)?.len(), taken);
+        Ok(())
     }
 }
