@@ -5,7 +5,7 @@ use std::sync::Mutex;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
-use hbsim_base::error::Error;
+use hbsim_base::error::{Error, ErrorKind};
 use hbsim_sim::runner::{RunControl, lock, on_threads};
 
 /// The threads that simulate, and what stops them.
@@ -44,6 +44,14 @@ impl Workers<'_> {
         });
 
         let results = std::mem::take(&mut *lock(&results));
-        results.into_values().take(first_unneeded.into_inner()).collect()
+        let needed: Result<_, Error> =
+            results.into_values().take(first_unneeded.into_inner()).collect();
+        // Only now is it known which failure of a protocol is the first.
+        if let Err(error) = &needed
+            && error.kind() == ErrorKind::InvalidInput
+        {
+            self.control.fail(error.clone());
+        }
+        needed
     }
 }

@@ -27,6 +27,14 @@ make_mistake() {
   echo 'about to go wrong' >&2
   case $mistake in
     exits) exit 3 ;;
+    # The random number tells the runs apart. One that has failed before now fails after the others.
+    # The very first run is spared, because no other one runs beside it.
+    exits-late-if-repeated)
+      [ -f first ] || echo "$random" >first
+      [ "$random" = "$(cat first)" ] && mistake= && echo '[{"set_timer":{"delay":0,"timer":0}}]' && return
+      mkdir "$random" 2>/dev/null || sleep 2
+      echo "$random" >&2 && exit 3
+      ;;
     hangs) sleep 100 ;;
     # This timer comes back at once, as an event that is longer than a pipe.
     stops-reading) printf '[{"set_timer":{"delay":0,"timer":"%02000000d"}}]\n' 0 && sleep 100 ;;
@@ -60,7 +68,10 @@ while read -r line; do
       number bytes && bytes=$value
       echo '{"by_peers":1}'
       ;;
-    *'"start"'*) echo "[{\"watch\":$((1 - me))},{\"set_timer\":{\"delay\":$interval,\"timer\":0}}]" ;;
+    *'"start"'*)
+      number random && random=$value
+      echo "[{\"watch\":$((1 - me))},{\"set_timer\":{\"delay\":$interval,\"timer\":0}}]"
+      ;;
     *'"timer"'*)
       if [ "$me" = 1 ] && [ -n "$mistake" ]; then
         make_mistake

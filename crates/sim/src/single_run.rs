@@ -51,7 +51,7 @@ pub fn run_together(
 ) -> Option<Vec<RunRecord>> {
     let options = RunOptions { detector, details, event_filter: None, until: None };
     let outputs = simulate_scenarios(scenarios, options, run, control)
-        .map_err(|end| end.stop_all(scenarios[0], Some(run), control))
+        .map_err(|end| end.stop_all(scenarios[0], run, control))
         .ok()?;
     let pairs = scenarios.iter().zip(outputs);
     Some(pairs.map(|(scenario, output)| to_record(scenario, run, output)).collect())
@@ -83,7 +83,7 @@ pub fn run_until(
         until: Some(until),
     };
     let outputs = simulate_scenarios(&[scenario], options, run, control)
-        .map_err(|end| end.stop_all(scenario, Some(run), control))
+        .map_err(|end| end.stop_all(scenario, run, control))
         .ok()?;
     checked_single_output(outputs, scenario).map_err(|error| control.fail(error)).ok()
 }
@@ -159,9 +159,12 @@ pub fn run_planned(
 
     // Nobody knows how many trials will follow, so each adds its own work to the progress.
     control.plan(1);
-    let outputs = start_engine(&[scenario], None, setup, &control.with_work(1))
-        .map_err(|end| end.stop_all(scenario, None, control))?;
-    checked_single_output(outputs, scenario)
+    match start_engine(&[scenario], None, setup, &control.with_work(1)) {
+        Ok(outputs) => checked_single_output(outputs, scenario),
+        // Other trials go on: an earlier one may fail, too, or may make this one unnecessary.
+        Err(EarlyEnd::Failed(failure)) => Err(protocol_error(&failure, scenario, None)),
+        Err(EarlyEnd::Stopped) => Err(control.reason_to_stop()),
+    }
 }
 
 /// What a run does besides following its scenario.
@@ -185,13 +188,11 @@ pub enum EarlyEnd {
 }
 
 impl EarlyEnd {
-    /// Stops all other runs if this one has failed, and returns the error. `run` is `None` for a
-    /// trial.
-    fn stop_all(self, scenario: &Scenario, run: Option<u32>, control: &RunControl) -> Error {
+    /// Stops all other runs if this one has failed.
+    fn stop_all(self, scenario: &Scenario, run: u32, control: &RunControl) {
         if let EarlyEnd::Failed(failure) = self {
-            control.fail(protocol_error(&failure, scenario, run));
+            control.fail(protocol_error(&failure, scenario, Some(run)));
         }
-        control.reason_to_stop()
     }
 }
 

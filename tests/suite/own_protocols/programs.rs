@@ -88,6 +88,18 @@ fn a_program_that_fails_gets_an_error_with_the_seed_the_node_the_time_and_its_la
 }
 
 #[test]
+fn the_error_is_that_of_the_first_trial_even_if_a_later_trial_fails_sooner() {
+    let folder = folder("trials");
+    let [one, two] = [1, 2].map(|threads| {
+        let line = format!("tune pair.toml --threads {threads}");
+        let stderr = hbsim_in(&folder, &line, "exits-late-if-repeated").stderr;
+        stderr.split_once("in a trial").expect(&stderr).1.to_owned()
+    });
+
+    assert_eq!(one, two);
+}
+
+#[test]
 #[ignore = "long: run by .ci/all"]
 fn a_program_that_hangs_is_ended() {
     for (mistake, reason) in [
