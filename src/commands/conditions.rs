@@ -28,6 +28,9 @@ pub enum ConditionsInput {
         gc: Vec<String>,
         /// The name of the conditions that the logs were added to, if it was given.
         base: Option<String>,
+        /// Their text, if they are a file. Errors in its values point there.
+        #[serde(skip)]
+        base_text: Option<String>,
         /// The conditions as TOML.
         text: String,
     },
@@ -89,8 +92,12 @@ impl ConditionsInput {
         let text = read_measurements(ping, gc)?.to_conditions(&read_base(base)?);
         let [ping, gc] =
             [ping, gc].map(|files| files.iter().map(|file| file.name.clone()).collect());
+        let base_text = match base {
+            Some(ConditionsInput::File(file)) => Some(file.text.to_string()),
+            _ => None,
+        };
         let base = base.map(|base| base.name().to_owned());
-        Ok(ConditionsInput::Measured { ping, gc, base, text })
+        Ok(ConditionsInput::Measured { ping, gc, base, base_text, text })
     }
 }
 

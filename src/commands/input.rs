@@ -7,7 +7,8 @@ use hbsim_base::error::{Error, printable};
 use hbsim_sim::runner::Plan;
 use hbsim_sim::scenario::{
     Conditions, DETECTOR_KIND, NODES_KEY, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds,
-    full_path, has_only_cases, remove_empty_tables, set_from_argument, use_conditions_file,
+    full_path, has_only_cases, locate_conditions_in, remove_empty_tables, set_from_argument,
+    use_conditions_file,
 };
 use hbsim_sim::sweep::{Sweep, replace_cases_that_set, take_first_case};
 use serde::{Deserialize, Serialize};
@@ -117,6 +118,11 @@ impl ScenarioInput {
         }
         if let Some(conditions) = &self.conditions {
             use_conditions_file(&mut document, conditions.name(), conditions.text()?, &self.set)?;
+        }
+        if let Some(ConditionsInput::Measured { base: Some(name), base_text: Some(text), .. }) =
+            &self.conditions
+        {
+            locate_conditions_in(&mut document, &Document::parse(name, text)?)?;
         }
 
         for change in &self.set {

@@ -57,7 +57,7 @@ pub(crate) use bursts::possible_bursts;
 pub use bursts::worst_burst;
 use cluster::ClusterConfig;
 pub use cluster_size::NODES_KEY;
-pub use conditions::{Conditions, use_conditions_file};
+pub use conditions::{Conditions, locate_conditions_in, use_conditions_file};
 pub use expectations::Expectation;
 pub use formulas::keys_with_formulas;
 pub use kinds::is_within;

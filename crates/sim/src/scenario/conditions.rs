@@ -170,6 +170,37 @@ pub fn use_conditions_file(
         .map_err(Error::invalid)
 }
 
+/// Measured conditions have copies of values from the file that the logs were added to. This puts
+/// the originals in their place, so that errors point to a line that the user can edit.
+pub fn locate_conditions_in(document: &mut Document, base: &Document) -> Result<(), Error> {
+    let (Some(measured), ValueKind::Table(entries)) =
+        (document.at("conditions"), &base.root().kind)
+    else {
+        return Ok(());
+    };
+    let is_copy = |one: &Value, other: &Value| one.kind.to_string() == other.kind.to_string();
+
+    let mut originals = Vec::new();
+    for (key, entry) in entries {
+        let Some(copy) = measured.get(std::slice::from_ref(key)) else { continue };
+        let path = vec!["conditions".to_owned(), key.clone()];
+        if let (ValueKind::List(copies), ValueKind::List(items)) = (&copy.kind, &entry.value.kind) {
+            for (index, copy) in copies.iter().enumerate() {
+                if let Some(item) = items.iter().find(|item| is_copy(copy, item)) {
+                    originals.push(([path.clone(), vec![index.to_string()]].concat(), item));
+                }
+            }
+        } else if is_copy(copy, &entry.value) {
+            originals.push((path, &entry.value));
+        }
+    }
+
+    for (path, value) in originals {
+        document.insert(&path, value.clone(), &value.origin).map_err(Error::invalid)?;
+    }
+    Ok(())
+}
+
 /// Whether the latency or the packet loss of a scenario differs from that of its conditions.
 fn has_own_network(scenario: &Scenario) -> bool {
     /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are
