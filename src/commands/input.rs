@@ -168,6 +168,8 @@ impl ScenarioInput {
     pub(super) fn first_case(&self) -> Result<ScenarioInput, Error> {
         let mut input = self.clone();
         if self.has_only_cases() {
+            // A plan would skip an impossible case, and begin with the next.
+            self.read()?;
             let mut document = self.document_before_kind_changes()?;
             let sweep = Sweep::extract(&mut document, &[], &[])?;
             input.set.push(Assignment::new("sweep", "{}"));
@@ -176,7 +178,7 @@ impl ScenarioInput {
         Ok(input)
     }
 
-    /// For commands that print no other warnings.
+    /// For commands that do not print the warnings of [`Self::read`].
     pub(crate) fn note_on_first_case(&self) -> Vec<String> {
         let document = self.document().ok().filter(|_| self.has_only_cases());
         document.map(|document| document.notes).unwrap_or_default()

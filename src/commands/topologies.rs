@@ -33,6 +33,7 @@ pub(super) struct TopologiesCommand {
     /// The first is the scenario itself.
     variants: Vec<Variant>,
     has_added_crash: bool,
+    note_on_first_case: Vec<String>,
 }
 
 impl TopologiesCommand {
@@ -41,15 +42,18 @@ impl TopologiesCommand {
         input: &mut ScenarioInput,
         kinds: &[String],
     ) -> Result<TopologiesCommand, Error> {
-        let command = TopologiesCommand::read(input.clone(), kinds)?;
+        let first_case = input.first_case()?;
+        let mut command = TopologiesCommand::read(first_case.clone(), kinds)?;
         let own = command.own_scenario();
         input.files.clone_from(&own.files);
-        if has_crashes(own) {
-            return Ok(command);
-        }
+
         // Without a crash, the plain runs would have no detection time.
-        let changed = TopologiesCommand::read(with_crash(input.clone(), own), kinds)?;
-        Ok(TopologiesCommand { has_added_crash: true, ..changed })
+        if !has_crashes(own) {
+            command = TopologiesCommand::read(with_crash(first_case, own), kinds)?;
+            command.has_added_crash = true;
+        }
+        command.note_on_first_case = input.note_on_first_case();
+        Ok(command)
     }
 
     fn read(input: ScenarioInput, kinds: &[String]) -> Result<TopologiesCommand, Error> {
@@ -74,7 +78,12 @@ impl TopologiesCommand {
             }
         }
         let input = input.with_full_paths(&document);
-        Ok(TopologiesCommand { input, variants, has_added_crash: false })
+        Ok(TopologiesCommand {
+            input,
+            variants,
+            has_added_crash: false,
+            note_on_first_case: Vec::new(),
+        })
     }
 
     /// The scenario with the user's own topology.
@@ -99,7 +108,8 @@ impl TopologiesCommand {
 
     pub(super) fn warnings(&self) -> Vec<String> {
         let mut warnings = self.own_scenario().warnings();
-        for note in self.variants.iter().flat_map(|variant| variant.scenario.notes()) {
+        let notes = self.variants.iter().flat_map(|variant| variant.scenario.notes());
+        for note in notes.chain(self.note_on_first_case.clone()) {
             if !warnings.contains(&note) {
                 warnings.push(note);
             }

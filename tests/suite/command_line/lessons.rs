@@ -1,9 +1,10 @@
 //! A lesson shows its contrast, and a sweep shows what was asked.
 
 use std::fs;
+use std::path::{Path, PathBuf};
 
 use crate::csv_table::CsvTable;
-use crate::program::{ProgramOutput, hbsim, hbsim_with_input, scratch, utf8};
+use crate::program::{self, ProgramOutput, hbsim, hbsim_with_input, scratch, utf8};
 
 fn run(command: &str) -> ProgramOutput {
     let output = hbsim(&Vec::from_iter(command.split(' ').chain(["--replications=4"])));
@@ -135,4 +136,51 @@ fn an_exercise_is_not_solved_by_making_it_easier() {
 fn check_reads_all_cases() {
     let text = hbsim(&["show", "split-brain"]).stdout + "loss = 7";
     assert_eq!(hbsim_with_input(&text, &["check", "-"]).code, Some(2));
+}
+
+const TINY: &str = "duration = '1m'
+replications = 2
+cluster.nodes = 4
+topology = { kind = 'centralized', interval = '1s' }
+detector = { kind = 'timeout', timeout = '3s' }
+";
+const CASES: &str = "sweep.cases = { lossy = { loss = 0.5 }, clean = { loss = 0 } }";
+
+/// A folder with variants of a tiny scenario. `lossy.toml` is the first case of `cases.toml`.
+fn tiny_scenarios(test: &str) -> PathBuf {
+    const GOAL: &str = "expect = [{ metric = 'messages_per_s', below = 5 }]";
+    const TASK: &str = "try = 'You may change `topology.interval`; nothing else.'";
+    const SIZES: &str = "sweep.cases = { small = {}, large = { nodes = 8 } }";
+
+    let folder = scratch(&format!("lessons/{test}"));
+    for (name, lines) in [
+        ("lossy", vec!["network.loss = 0.5"]),
+        ("cases", vec![CASES]),
+        ("exercise", vec![GOAL, TASK]),
+        ("sizes", vec![GOAL, SIZES]),
+        ("sizes-exercise", vec![GOAL, TASK, SIZES]),
+        ("impossible", vec!["[sweep.cases.a]", "[sweep.cases.b]", "quorum = 5", GOAL]),
+    ] {
+        let text = TINY.to_owned() + &lines.join("\n");
+        fs::write(folder.join(format!("{name}.toml")), text).expect("it can be written");
+    }
+    folder
+}
+
+fn hbsim_in(folder: &Path, line: &str) -> ProgramOutput {
+    program::run(program::command(&Vec::from_iter(line.split(' '))).current_dir(folder))
+}
+
+#[test]
+fn the_first_case_has_the_results_of_a_file_with_its_values() {
+    let folder = tiny_scenarios("first-case");
+    for command in ["compare --topologies=pull"] {
+        let [of_cases, plain] = ["cases", "lossy"]
+            .map(|name| hbsim_in(&folder, &format!("{command} {name}.toml --set=name=same")));
+        // Further down are commands, which name the file.
+        let [answer, expected] =
+            [&of_cases, &plain].map(|output| output.stdout.split("hbsim ").next());
+        assert_eq!(answer, expected, "{command}");
+        assert!(of_cases.stderr.contains("\"lossy\""), "{command}: {}", of_cases.stderr);
+    }
 }
