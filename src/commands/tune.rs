@@ -7,7 +7,8 @@ use hbsim_report::Report;
 use hbsim_sim::cell::CellResult;
 use hbsim_sim::model::FaultConfig;
 use hbsim_sim::runner::{Plan, RunId, Runner};
-use hbsim_sim::scenario::Scenario;
+use hbsim_sim::scenario::{Scenario, is_within};
+use hbsim_sim::sweep::take_first_case;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -175,7 +176,11 @@ fn with_own_packet_loss(input: &ScenarioInput) -> Result<ScenarioInput, Error> {
         Some(_) => (),
     }
 
-    let file = input.document_before_kind_changes()?.as_written();
+    // The loss of the file can be that of its first case.
+    let mut unchanged = ScenarioInput { conditions: None, ..input.clone() };
+    unchanged.set.retain(|change| is_within(&change.key, "sweep"));
+    let mut file = unchanged.document_before_kind_changes()?;
+    take_first_case(&mut file)?;
     for key in ["network.bursts", "network.loss"] {
         if let Some(value) = file.at(key) {
             // It comes first, so that the user's own --set overrules it.

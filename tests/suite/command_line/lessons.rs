@@ -174,7 +174,7 @@ fn hbsim_in(folder: &Path, line: &str) -> ProgramOutput {
 #[test]
 fn the_first_case_has_the_results_of_a_file_with_its_values() {
     let folder = tiny_scenarios("first-case");
-    for command in ["compare --topologies=pull"] {
+    for command in ["compare --topologies=pull", "tune --in=rack"] {
         let [of_cases, plain] = ["cases", "lossy"]
             .map(|name| hbsim_in(&folder, &format!("{command} {name}.toml --set=name=same")));
         // Further down are commands, which name the file.
