@@ -21,7 +21,6 @@ use hbsim_sim::scenario::{Affected, Expectation};
 use super::Summary;
 use super::causes::CAUSES;
 use super::findings::Finding;
-use super::setup::list_text;
 use super::uncertainty::with_interval;
 use super::why::format_time;
 use crate::built_in::{self, lesson_of};
@@ -378,12 +377,11 @@ fn expectation_text(expectation: &Expectation, format: fn(f64) -> String) -> Str
 }
 
 /// Adds to a report whether the goals of its scenario are met. `why_command` asks about that
-/// scenario. An exercise is not solved if it has `forbidden_changes`.
+/// scenario. If the report already has a grade, which refuses a solution, that grade stands.
 pub(crate) fn add_goals(
     report: &mut Report,
     CellResult { scenario, records }: &CellResult,
     summary: &Summary,
-    forbidden_changes: &[String],
     why_command: &str,
 ) {
     let results = &summary.goals;
@@ -391,15 +389,11 @@ pub(crate) fn add_goals(
         return;
     }
 
-    let are_all_met = summary.meets_goals();
-    report.missed_goal = !are_all_met || !forbidden_changes.is_empty();
-    let mut sentence = grade_sentence(results);
-    if !forbidden_changes.is_empty() {
-        let keys = list_text(forbidden_changes);
-        sentence = format!("This does not solve the exercise, because {keys} must not change.");
-        report.remarks.push(Remark { is_important: true, ..Remark::for_data(&sentence) });
+    if report.grade.is_empty() {
+        report.missed_goal = !summary.meets_goals();
+        report.grade.push(Block::Paragraph(grade_sentence(results)));
     }
-    report.grade = vec![Block::Paragraph(sentence), Block::Table(table_of(results))];
+    report.grade.push(Block::Table(table_of(results)));
 
     // A student who has solved an exercise gets its lesson, and otherwise its task again.
     if scenario.is_exercise() && report.missed_goal {

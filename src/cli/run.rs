@@ -45,9 +45,7 @@ pub(super) fn run(arguments: &RunArguments, session: &Session) -> Result<Status,
     if let Some(file) = &arguments.trace {
         return trace(file, scenario, &arguments.trace_options, &arguments.options, session);
     }
-    let needs_one_scenario = arguments.traffic
-        || arguments.options.output.chart.is_only_for_run()
-        || scenario.as_exercise().is_some();
+    let needs_one_scenario = arguments.traffic || arguments.options.output.chart.is_only_for_run();
     let job = if scenario.has_only_cases() && !needs_one_scenario {
         Job::run_of_cases(scenario, session)?
     } else {

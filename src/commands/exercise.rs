@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use hbsim_base::config::{Document, Value, ValueKind};
-use hbsim_base::error::Error;
+use hbsim_base::error::{Error, printable};
+use hbsim_report::{Block, Remark, Report};
 use hbsim_sim::scenario::{Scenario, TOPOLOGY_KIND, is_within};
 
-use super::ScenarioInput;
+use super::{ScenarioInput, list_text};
 use crate::built_in;
 
 /// These may change, unless the task names some of them or of their keys.
@@ -19,7 +20,7 @@ const HARMLESS: [&str; 4] = ["name", "about", "try", "seed"];
 impl ScenarioInput {
     /// The exercise as it was set, if this is one: without options, and without edits if it is built
     /// in.
-    pub(crate) fn as_exercise(&self) -> Option<Document> {
+    fn as_exercise(&self) -> Option<Document> {
         let written = self.document_before_kind_changes().ok()?.as_written();
         let file_name = Path::new(&self.name).file_stem().and_then(|stem| stem.to_str());
         let built_in = written.text_at("name").or(file_name).and_then(built_in::find);
@@ -31,12 +32,32 @@ impl ScenarioInput {
     }
 }
 
+/// Fails the report, and says why, if one of these scenarios is an exercise with forbidden changes.
+pub(super) fn refuse_forbidden_changes(
+    inputs: &[ScenarioInput],
+    report: &mut Report,
+) -> Result<(), Error> {
+    for input in inputs {
+        let paths = forbidden_changes(input)?;
+        if paths.is_empty() {
+            continue;
+        }
+
+        let subject = if inputs.len() == 1 { "This".to_owned() } else { printable(&input.name) };
+        let keys = list_text(&paths);
+        let sentence =
+            format!("{subject} does not solve the exercise, because {keys} must not change.");
+        report.remarks.push(Remark { is_important: true, ..Remark::for_data(&sentence) });
+        report.grade.push(Block::Paragraph(sentence));
+        report.missed_goal = true;
+    }
+    Ok(())
+}
+
 /// The paths of the keys that an option, or an edit of a built-in exercise, must not have changed.
-pub(super) fn forbidden_changes(
-    input: &ScenarioInput,
-    scenario: &Scenario,
-) -> Result<Vec<String>, Error> {
+fn forbidden_changes(input: &ScenarioInput) -> Result<Vec<String>, Error> {
     let Some(original) = input.as_exercise() else { return Ok(Vec::new()) };
+    let scenario = input.read()?;
     let unchanged = Scenario::read(&original, input.input_files())?;
     let task = original.text_at("try").unwrap_or_default();
 

@@ -12,6 +12,7 @@ use hbsim_sim::results::Metric;
 
 use super::check::{CostEstimate, cost_of_cells};
 use super::compare::CompareCommand;
+use super::exercise::refuse_forbidden_changes;
 use super::run::RunCommand;
 use super::stopwatch::Clock;
 use super::sweep::SweepCommand;
@@ -115,7 +116,12 @@ impl Job {
             Command::Topologies(topologies) => topologies.execute(workspace),
             Command::Tune(tune) => tune.execute(workspace, &self.experiment.request),
         };
-        let report = report.map_err(|error| self.with_why_command(error, workspace))?;
+        let mut report = report.map_err(|error| self.with_why_command(error, workspace))?;
+        if let Command::Sweep(SweepCommand { requires_goals: true, .. })
+        | Command::Compare(CompareCommand { requires_goals: true, .. }) = self.command
+        {
+            refuse_forbidden_changes(self.experiment.request.scenarios(), &mut report)?;
+        }
         Ok(Report { command: command_line, warnings: self.warnings(), ..report })
     }
 

@@ -15,7 +15,7 @@ use hbsim_sim::scenario::{NODES_KEY, Scenario};
 use hbsim_sim::single_run::run_in_detail;
 
 use super::command_line::command_about;
-use super::exercise::forbidden_changes;
+use super::exercise::refuse_forbidden_changes;
 use super::{Detail, ScenarioInput, Workspace};
 use crate::answers::{ChartData, RunReport, Summary, Timeline, add_goals, write_scenario};
 
@@ -64,8 +64,8 @@ impl RunCommand {
         report.data = summary.table(&workspace.shown_metrics);
         remarks.extend(summary.remarks());
         report.remarks = remarks;
-        let forbidden = forbidden_changes(&self.input, scenario)?;
-        add_goals(&mut report, &result, summary, &forbidden, &command_about("why", &self.input));
+        refuse_forbidden_changes(std::slice::from_ref(&self.input), &mut report)?;
+        add_goals(&mut report, &result, summary, &command_about("why", &self.input));
         Ok(report)
     }
 

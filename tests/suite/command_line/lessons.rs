@@ -184,3 +184,20 @@ fn the_first_case_has_the_results_of_a_file_with_its_values() {
         assert!(of_cases.stderr.contains("\"lossy\""), "{command}: {}", of_cases.stderr);
     }
 }
+
+#[test]
+fn no_form_of_run_passes_what_a_plain_run_would_fail() {
+    let folder = tiny_scenarios("grades");
+    for (arguments, code, words) in [
+        ("exercise.toml lossy.toml --set=interval=2s", 0, "meet the goals"),
+        ("exercise.toml lossy.toml --nodes=2", 1, "exercise.toml does not solve the exercise"),
+        ("exercise.toml --set=expect=[]", 1, "expect must not change"),
+        ("sizes-exercise.toml", 1, "1 of 2 cases"),
+        ("sizes-exercise.toml --set=interval=2s", 0, "2 of 2 cases"),
+    ] {
+        let output = hbsim_in(&folder, &format!("run {arguments}"));
+        let text = output.stdout + &output.stderr;
+        assert_eq!(output.code, Some(code), "{arguments}: {text}");
+        assert!(text.contains(words), "{arguments}: {text}");
+    }
+}
