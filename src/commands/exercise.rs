@@ -79,7 +79,8 @@ fn forbidden_changes(input: &ScenarioInput) -> Result<Vec<String>, Error> {
 
 /// A task names a key as `detector.misses`, and a table as `[detector]`.
 fn is_allowed(path: &str, task: &str) -> bool {
-    let words = task.split_whitespace().map(|word| word.trim_end_matches([',', '.']));
+    let words = task.split(|c: char| c.is_whitespace() || "`,;:!?()".contains(c));
+    let words = words.map(|word| word.trim_end_matches('.'));
     let mut named = Vec::from_iter(
         words.filter(|word| word.contains(['.', '['])).map(|word| word.trim_matches(['[', ']'])),
     );
