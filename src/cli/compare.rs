@@ -11,7 +11,7 @@ use super::inputs::{Overrides, read_scenario};
 use super::printing::Status;
 use crate::built_in;
 use crate::cli::storage::StoredResults;
-use crate::commands::{Job, Request, Session};
+use crate::commands::{Job, Request, ScenarioInput, Session};
 
 #[derive(Args)]
 pub(super) struct CompareArguments {
@@ -58,6 +58,21 @@ pub(super) enum Purpose {
     Run,
 }
 
+impl Purpose {
+    /// A scenario gets one row, that of its first case. So the others could miss a goal unnoticed.
+    fn check_cases(self, scenario: &ScenarioInput) -> Result<(), Error> {
+        if matches!(self, Purpose::Run) && scenario.has_only_cases() && scenario.has_goals() {
+            let name = printable(&scenario.name);
+            let reason = format!(
+                "{name} has goals for several cases, which cannot be checked beside other scenarios"
+            );
+            return Err(Error::invalid(reason)
+                .with_help("run it alone, or use hbsim compare to see its first case"));
+        }
+        Ok(())
+    }
+}
+
 /// Compares the scenarios that `sources` name. `hbsim run` with several scenarios does the same.
 pub(super) fn side_by_side(
     sources: &[String],
@@ -88,7 +103,9 @@ pub(super) fn side_by_side(
             result_folders.push(source.into());
         } else {
             for name in scenarios_in(source)? {
-                scenarios.push(read_scenario(&name, changes.clone())?);
+                let scenario = read_scenario(&name, changes.clone())?;
+                purpose.check_cases(&scenario)?;
+                scenarios.push(scenario);
             }
         }
     }

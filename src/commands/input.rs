@@ -229,6 +229,17 @@ impl ScenarioInput {
         self.document_before_kind_changes().is_ok_and(|document| has_only_cases(&document))
     }
 
+    /// Whether it has goals, for all of its cases or for one of them.
+    pub(crate) fn has_goals(&self) -> bool {
+        let Ok(document) = self.document_before_kind_changes() else { return false };
+        let mut tables = vec![document.root()];
+        if let Some(ValueKind::Table(cases)) = document.at("sweep.cases").map(|cases| &cases.kind) {
+            tables.extend(cases.values().map(|case| &case.value));
+        }
+        let first_goal = ["expect", "0"].map(str::to_owned);
+        tables.iter().any(|table| table.get(&first_goal).is_some())
+    }
+
     /// Where an answer shows what the author has written about the scenario.
     pub(super) fn author_notes(&self) -> AuthorNotes {
         if self.is_changed() {

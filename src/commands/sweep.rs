@@ -223,9 +223,10 @@ impl SweepCommand {
 
         let first = &plan.scenario(0)?;
         let missed_goal = self.requires_goals
-            && alternatives
-                .iter()
-                .any(|one| one.meets_goals().map_or(!first.expectations.is_empty(), |met| !met));
+            && alternatives.iter().any(|one| match one.meets_goals() {
+                Some(are_met) => !are_met,
+                None => self.base.has_goals(),
+            });
         let mut report =
             sweep_report(alternatives, &workspace.shown_metrics, plan.axes(), first, data);
         report.missed_goal = missed_goal;
