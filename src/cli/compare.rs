@@ -8,7 +8,7 @@ use hbsim_base::files::ResultsFolder;
 
 use super::experiment::ExperimentOptions;
 use super::inputs::{Overrides, read_scenario};
-use super::printing::Status;
+use super::printing::{Status, print_warnings};
 use crate::built_in;
 use crate::cli::storage::StoredResults;
 use crate::commands::{Job, Request, ScenarioInput, Session};
@@ -97,6 +97,8 @@ pub(super) fn side_by_side(
         if built_in::find(source).is_none() && ResultsFolder::contains_results(Path::new(source)) {
             reject_changes_of_results(overrides, source)?;
             let results = StoredResults::open(Path::new(source), session)?;
+            purpose.check_cases(results.input()?)?;
+            print_warnings(&results.note_on_first_case()?, options.output.quiet);
             let position = scenarios.len() as u32;
             scenarios.push(results.scenario()?);
             stored.push((position, results));

@@ -7,7 +7,7 @@ use hbsim_base::error::Error;
 use hbsim_base::files::{self, check_own_name, file_error};
 
 use super::experiment::{ShownMetrics, note_written};
-use super::printing::{Output, Status};
+use super::printing::{Output, Status, print_warnings};
 use super::report_file::{ChartChoice, REPORT_HELP, ReportFormat};
 use super::session::with_progress;
 use crate::cli::storage::StoredResults;
@@ -45,7 +45,11 @@ pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<S
 
         let mut results = Vec::new();
         for folder in &arguments.results {
-            results.push(StoredResults::open(folder, session)?);
+            let stored = StoredResults::open(folder, session)?;
+            if arguments.results.len() > 1 {
+                print_warnings(&stored.note_on_first_case()?, /* quiet */ false);
+            }
+            results.push(stored);
         }
         let report = StoredResults::report_on(results, shown, session)?;
         let status = output.write(&arguments.chart.text_of(&report, format)?)?;

@@ -77,16 +77,33 @@ impl StoredResults {
         report_of_runs(Request::Compare { scenarios, sources }, journal, metrics, session)
     }
 
-    /// The scenario, if these are results of `hbsim run`.
+    /// What `hbsim run` was given, if these are its results. It stores cases as a sweep.
+    pub(crate) fn input(&self) -> Result<&ScenarioInput, Error> {
+        match &self.request {
+            Request::Run { scenario, .. } => Ok(scenario),
+            Request::Sweep { scenario, axes, filters }
+                if axes.is_empty() && filters.is_empty() && scenario.has_only_cases() =>
+            {
+                Ok(scenario)
+            }
+            _ => {
+                let folder = shown(&self.folder);
+                let reason = "cannot be compared, because it is not a run of one scenario";
+                Err(Error::invalid(format!("{folder} {reason}"))
+                    .with_help(format!("to see its results, use hbsim report {folder}")))
+            }
+        }
+    }
+
+    /// The scenario to compare. Of several cases, that is the first.
     pub(crate) fn scenario(&self) -> Result<ScenarioInput, Error> {
-        let Request::Run { scenario, .. } = &self.request else {
-            let folder = shown(&self.folder);
-            let reason = "contains the results of several scenarios or cases; only those of a single one can \
-                be compared";
-            return Err(Error::invalid(format!("{folder} {reason}"))
-                .with_help(format!("to see them, use hbsim report {folder}")));
-        };
-        scenario.resolved()
+        self.input()?.resolved()
+    }
+
+    /// What a comparison must say if it leaves out cases.
+    pub(crate) fn note_on_first_case(&self) -> Result<Vec<String>, Error> {
+        let notes = self.input()?.note_on_first_case();
+        Ok(notes.iter().map(|note| format!("{}: {note}", shown(&self.folder))).collect())
     }
 
     /// Adds the runs to the journal of a comparison, in which this scenario has position `cell`.

@@ -204,3 +204,18 @@ fn no_form_of_run_passes_what_a_plain_run_would_fail() {
         assert!(text.contains(words), "{arguments}: {text}");
     }
 }
+
+#[test]
+fn stored_cases_are_compared_by_the_first_one() {
+    let folder = tiny_scenarios("stored-cases");
+    for name in ["cases", "lossy"] {
+        hbsim_in(&folder, &format!("run {name}.toml --set=name=same --out={name}"));
+    }
+
+    for command in ["report", "compare --format=csv"] {
+        let output = hbsim_in(&folder, &format!("{command} cases lossy"));
+        assert_eq!(output.code, Some(0), "{}", output.stderr);
+        assert!(output.stderr.contains("cases: this is only the first case"), "{}", output.stderr);
+        assert_eq!(output.stdout, hbsim_in(&folder, &format!("{command} lossy lossy")).stdout);
+    }
+}
