@@ -83,7 +83,7 @@ impl Job {
     /// Lets a sweep or a comparison fail unless each row meets its goals.
     pub(crate) fn require_goals(&mut self) {
         match &mut self.command {
-            Command::Sweep(sweep) => sweep.requires_goals = true,
+            Command::Sweep(sweep) => sweep.is_run = true,
             Command::Compare(comparison) => comparison.requires_goals = true,
             _ => {}
         }
@@ -117,7 +117,7 @@ impl Job {
             Command::Tune(tune) => tune.execute(workspace, &self.experiment.request),
         };
         let mut report = report.map_err(|error| self.with_why_command(error, workspace))?;
-        if let Command::Sweep(SweepCommand { requires_goals: true, .. })
+        if let Command::Sweep(SweepCommand { is_run: true, .. })
         | Command::Compare(CompareCommand { requires_goals: true, .. }) = self.command
         {
             refuse_forbidden_changes(self.experiment.request.scenarios(), &mut report)?;

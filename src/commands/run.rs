@@ -86,24 +86,32 @@ impl RunCommand {
         let mut files = workspace.folder.as_ref().map(create_files).transpose()?;
         workspace.finish_runs(Runner::new(&plan), &mut [&mut files, chart_data])?;
 
-        let mut left_out = 0;
-        if let Some(files) = files {
-            left_out = files.wrong_opinions_left_out;
-            files.finish()?;
-        }
-        workspace.add_to_manifest("wrong_opinions_left_out", left_out as i64);
-
-        let mut remarks = Vec::new();
-        if left_out > 0 {
-            let is_sample = self.scenario.topology_properties().speed.follows_sample;
-            let why = if is_sample { "; it only lists those about followed nodes" } else { "" };
-            remarks.push(Remark::new(format!(
-                "note: {left_out} wrong opinions were counted but are not listed in \
-                 wrong_opinions.csv{why}"
-            )));
-        }
+        let remarks = match files {
+            Some(files) => finish_run_files(files, &self.scenario, workspace)?,
+            None => Vec::new(),
+        };
         Ok((workspace.only_result(&plan)?, remarks))
     }
+}
+
+/// Completes the files, and says what they lack.
+pub(super) fn finish_run_files(
+    files: RunFiles<'_>,
+    scenario: &Scenario,
+    workspace: &mut Workspace,
+) -> Result<Vec<Remark>, Error> {
+    let left_out = files.wrong_opinions_left_out;
+    files.finish()?;
+    workspace.add_to_manifest("wrong_opinions_left_out", left_out as i64);
+    if left_out == 0 {
+        return Ok(Vec::new());
+    }
+
+    let is_sample = scenario.topology_properties().speed.follows_sample;
+    let why = if is_sample { "; it only lists those about followed nodes" } else { "" };
+    Ok(vec![Remark::new(format!(
+        "note: {left_out} wrong opinions were counted but are not listed in wrong_opinions.csv{why}"
+    ))])
 }
 
 /// Writes the tables and the scenario, if the workspace has a folder.

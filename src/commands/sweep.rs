@@ -13,11 +13,13 @@ use hbsim_base::units::counted;
 use hbsim_report::{Block, DataWriter, Remark, Report};
 use hbsim_sim::cell::CellResult;
 use hbsim_sim::results::Digest;
-use hbsim_sim::runner::{Journal, Plan, Row, Runner, Shard};
+use hbsim_sim::run_files::RunFiles;
+use hbsim_sim::runner::{Journal, Plan, Row, RunDetails, Runner, Shard};
 use hbsim_sim::sweep::Sweep;
 
 use super::command_line::command_line;
 use super::nearby_settings::{OwnSetting, nearby_settings};
+use super::run::finish_run_files;
 use super::stored_sweep::StoredSweep;
 use super::{Detail, Request, ScenarioInput, Workspace};
 use crate::answers::{
@@ -34,8 +36,8 @@ pub(crate) struct SweepCommand {
     /// Whether the request changes what the file says.
     is_changed: bool,
     own_setting: OwnSetting,
-    /// Whether a row that misses a goal makes the command fail.
-    pub(super) requires_goals: bool,
+    /// Whether these are the cases of `hbsim run`, which fails if one of them misses a goal.
+    pub(super) is_run: bool,
     /// If hbsim has chosen the values, the command that names them.
     command_with_chosen_values: Option<String>,
 }
@@ -76,7 +78,7 @@ impl SweepCommand {
             base,
             is_changed,
             own_setting,
-            requires_goals: false,
+            is_run: false,
             command_with_chosen_values,
         })
     }
@@ -147,8 +149,9 @@ impl SweepCommand {
         workspace: &mut Workspace,
         command: &str,
     ) -> Result<Report, Error> {
-        self.simulate_shard(Shard::ALL, workspace)?;
-        let report = self.report(workspace)?;
+        let remarks = self.simulate(workspace)?;
+        let mut report = self.report(workspace)?;
+        report.remarks.extend(remarks);
         let Some(folder) = &workspace.folder else { return Ok(report) };
 
         let SweepCommand { plan, base, is_changed, .. } = self;
@@ -160,6 +163,26 @@ impl SweepCommand {
         self.write_rows(workspace, writer, Some(details))?;
 
         Ok(report)
+    }
+
+    /// Simulates the missing runs. `hbsim run` also writes the details of its first case.
+    fn simulate(&self, workspace: &mut Workspace) -> Result<Vec<Remark>, Error> {
+        let Some(folder) = workspace.folder.as_ref().filter(|_| self.is_run) else {
+            self.simulate_shard(Shard::ALL, workspace)?;
+            return Ok(Vec::new());
+        };
+
+        let first = &self.plan.scenario(0)?;
+        let details = RunDetails { wrong_opinions: true, messages_by_second: false };
+        let mut files = RunFiles::create(folder, first, details.messages_by_second)?;
+        workspace.finish_runs(Runner { details, ..Runner::new(&self.plan) }, &mut [&mut files])?;
+
+        let mut remarks = finish_run_files(files, first, workspace)?;
+        let case = &self.plan.labels(0)[0];
+        remarks.push(Remark::new(format!(
+            "note: wrong_opinions.csv and messages.csv only have the case \"{case}\""
+        )));
+        Ok(remarks)
     }
 
     /// Summarises the finished runs, one cell after the other, and notes their totals for the
@@ -222,7 +245,7 @@ impl SweepCommand {
         workspace.add_to_manifest("digest", digest.to_string());
 
         let first = &plan.scenario(0)?;
-        let missed_goal = self.requires_goals
+        let missed_goal = self.is_run
             && alternatives.iter().any(|one| match one.meets_goals() {
                 Some(are_met) => !are_met,
                 None => self.base.has_goals(),

@@ -219,3 +219,21 @@ fn stored_cases_are_compared_by_the_first_one() {
         assert_eq!(output.stdout, hbsim_in(&folder, &format!("{command} lossy lossy")).stdout);
     }
 }
+
+#[test]
+fn a_run_of_cases_writes_the_details_of_the_first_one() {
+    let folder = tiny_scenarios("details");
+    hbsim_in(&folder, "run lossy.toml --out=plain");
+
+    // Cases that only differ in their timeout share a simulation.
+    for scenario in ["cases.toml", "lossy.toml --set=sweep.cases={lossy={},slow={timeout='4s'}}"] {
+        for option in ["--replace", "--resume"] {
+            let output = hbsim_in(&folder, &format!("run {scenario} --out=cases {option}"));
+            assert!(output.stderr.contains("only have the case \"lossy\""), "{}", output.stderr);
+            for file in ["wrong_opinions.csv", "messages.csv"] {
+                let read = |name| fs::read_to_string(folder.join(name).join(file)).expect(file);
+                assert_eq!(read("cases"), read("plain"), "{scenario} {option}");
+            }
+        }
+    }
+}

@@ -17,7 +17,7 @@ use hbsim_engine::control::{RunControl, RunOfCell};
 use hbsim_engine::detectors::AnyDetector;
 use hbsim_engine::metrics::{RunRecord, RunSink};
 
-use super::{Journal, Plan, Shard, WorkUnit};
+use super::{Journal, Plan, RunDetails, Shard, WorkUnit};
 use crate::scenario::Scenario;
 use crate::single_run::run_together;
 
@@ -29,6 +29,8 @@ pub struct Runner<'a> {
     pub shard: Shard,
     /// The number of threads.
     pub threads: usize,
+    /// What the runs keep for the sinks.
+    pub details: RunDetails,
     /// Replaces the detectors of the scenarios.
     pub detector: Option<AnyDetector<'a>>,
     /// What happens if a run has a message that is too large for UDP. If true, the run is stored
@@ -49,13 +51,14 @@ impl Runner<'_> {
             plan,
             shard: Shard::ALL,
             threads: 1,
+            details: plan.details,
             detector: None,
             tolerates_oversized_messages: plan.cells() > 1,
             counts_as_progress: true,
         }
     }
 
-    /// Simulates all runs that the journal lacks. Only plans with one cell can have sinks.
+    /// Simulates all runs that the journal lacks. The sinks get those of the first cell.
     pub fn run(
         &self,
         journal: &mut Journal,
@@ -158,8 +161,7 @@ impl Runner<'_> {
         let cell = self.plan.cells_in_group(unit.group)[0];
         let run = RunOfCell { cell, run: unit.run, position };
         let control = control.with_work(self.work(unit.group)).for_run(run);
-        let records =
-            run_together(&scenarios, self.detector, self.plan.details, unit.run, &control);
+        let records = run_together(&scenarios, self.detector, self.details, unit.run, &control);
         let records = records.ok_or_else(|| control.reason_to_stop())?;
         // All records of a unit have the same traffic.
         match records[0].traffic.too_large {
@@ -170,6 +172,9 @@ impl Runner<'_> {
         }
     }
 }
+
+/// A sink describes one scenario, so it only gets the runs of the first cell.
+const CELL_OF_SINKS: u32 = 0;
 
 /// Takes the finished runs to the journal and to the sinks.
 struct Collector<'a, 's> {
@@ -191,20 +196,21 @@ impl<'a, 's> Collector<'a, 's> {
     /// interruption. In memory they would take too much room, so such a journal only gets a record
     /// when the sinks have seen it and its details can be dropped.
     fn adds_after_delivery(&self) -> bool {
-        !self.sinks.is_empty() && !self.journal.is_on_disk()
+        !self.journal.is_on_disk()
     }
 
     /// Stores the runs of a unit.
     fn store(&mut self, unit: WorkUnit, records: Vec<RunRecord>) -> Result<(), Error> {
-        let has_sinks = !self.sinks.is_empty();
         for (cell, mut record) in self.plan.cells_in_group(unit.group).iter().zip(records) {
+            let has_sinks = *cell == CELL_OF_SINKS && !self.sinks.is_empty();
             if !has_sinks {
                 record.drop_details();
             }
 
             // A unit is simulated if any of its cells lacks the run, so the others may have it.
             let id = self.plan.run_id(*cell, unit.run);
-            if !self.journal.contains(id) && !self.adds_after_delivery() {
+            let is_added_later = has_sinks && self.adds_after_delivery();
+            if !self.journal.contains(id) && !is_added_later {
                 self.journal.add(id, &record)?;
             }
 
@@ -222,15 +228,13 @@ impl<'a, 's> Collector<'a, 's> {
             return Ok(());
         }
 
-        /// A plan with sinks has no other cell.
-        const ONLY_CELL: u32 = 0;
         loop {
-            let id = self.plan.run_id(ONLY_CELL, self.delivered);
+            let id = self.plan.run_id(CELL_OF_SINKS, self.delivered);
             let mut record = match self.undelivered.remove(&self.delivered) {
                 Some(record) => record,
                 // The run was finished before this runner started.
                 None if self.journal.contains(id) => {
-                    self.journal.record(id, &self.plan.scenario(ONLY_CELL)?)?
+                    self.journal.record(id, &self.plan.scenario(CELL_OF_SINKS)?)?
                 }
                 None => break,
             };
