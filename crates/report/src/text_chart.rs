@@ -103,7 +103,11 @@ fn shares_text(bars: &[ErrorBar]) -> String {
     for ErrorBar { name, value, .. } in bars {
         let bar = "█".repeat((value * FULL_BAR as f64).ceil() as usize);
         let percent = format!("{:.1}", 100.0 * value);
-        let percent = if percent == "0.0" { "<0.1" } else { &percent };
+        let percent = match percent.as_str() {
+            "0.0" if *value > 0.0 => "<0.1",
+            "100.0" if *value < 1.0 => ">99.9",
+            rounded => rounded,
+        };
         text += &format!("  {name:name_width$}  {percent:>5} %  {bar}\n");
     }
     text

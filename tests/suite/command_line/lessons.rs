@@ -237,3 +237,15 @@ fn a_run_of_cases_writes_the_details_of_the_first_one() {
         }
     }
 }
+
+#[test]
+fn a_bar_says_none_or_all_only_if_that_is_exact() {
+    let folder = tiny_scenarios("shares");
+    let line = "run lossy.toml --set=sweep.cases={all={loss=1},few={loss=0.05}} --set=warmup=10s \
+        --set=duration=1h --show=query_accuracy --report=bars.svg";
+
+    let text = hbsim_in(&folder, line).stdout;
+
+    assert!(text.contains(" 0.0 %") && text.contains(">99.9 %"), "{text}");
+    assert!(fs::read_to_string(folder.join("bars.svg")).expect("a chart").contains("&gt;99.9 %"));
+}

@@ -17,7 +17,7 @@ use super::labels::{shorten, widest};
 use super::legend::{self, Sample};
 use super::scale::Scale;
 use super::style::{Fill, Group, Stroke};
-use crate::chart::{ErrorBar, NumberAxis};
+use crate::chart::{AxisUnit, ErrorBar, NumberAxis};
 
 /// The distance between two bars, and the thickness of one.
 const BAR_DISTANCE: f64 = 26.0;
@@ -56,9 +56,7 @@ fn draw_panel(
     groups: &[Group<'_>],
 ) {
     let Panel { left, right } = panel;
-    let value_texts = Vec::from_iter(
-        bars.iter().map(|bar| scale.format(round_with(bar.value, 3, f64::round_ties_even))),
-    );
+    let value_texts = Vec::from_iter(bars.iter().map(|bar| value_text(scale, bar.value)));
 
     // The names stand to the left of the bars or above them, and the values to their right.
     let names_width = widest(bars.iter().map(|bar| &bar.name), Text::PLAIN) + GAP;
@@ -89,6 +87,15 @@ fn draw_panel(
         }
         canvas.tooltip(Rect { left, top: bottom - height_per_bar, right, bottom }, &tooltip);
     }
+}
+
+/// Three digits, unless they would make an availability look perfect.
+fn value_text(scale: Scale, value: f64) -> String {
+    let rounded = round_with(value, 3, f64::round_ties_even);
+    if scale.unit == AxisUnit::Share && value < 1.0 && rounded >= 1.0 {
+        return ">99.9 %".to_owned();
+    }
+    scale.format(rounded)
 }
 
 fn draw_bar(canvas: &mut Canvas, scale: Scale, y: f64, bar: &ErrorBar, group: Group<'_>) {
