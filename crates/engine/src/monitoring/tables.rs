@@ -525,6 +525,15 @@ impl<D: Detector> Tables<D> {
         }
     }
 
+    /// The memory of a table without its entries.
+    pub(crate) fn bytes_per_table(policy: &MonitoringPolicy<D>) -> usize {
+        if policy.has_fixed_timeout_from_arrival() {
+            size_of::<Table>() + last_messages::BYTES_PER_OBSERVER
+        } else {
+            size_of::<Table>()
+        }
+    }
+
     /// Lets the detectors of a sweep share one copy of [`LastMessages`]. That requires a fixed
     /// timeout and no `max_latency`, so that all accept the same messages. Call this before any
     /// observer starts. From then on, each message must reach the detectors in this order, because

@@ -23,6 +23,7 @@ pub(crate) fn footprint<T: FullTopology, D: Detector>(policy: &MonitoringPolicy<
             + BYTES_PER_SCORED_NODE,
         pair: FailureDetector::<D>::BYTES_PER_PAIR,
         table_entry: Tables::bytes_per_entry(policy),
+        table: Tables::bytes_per_table(policy),
         opinion: Scorer::BYTES_PER_OPINION,
         event: Queue::<EventOf<T>>::BYTES_PER_EVENT,
         periodic_timer: PeriodicTimers::<T::Timer>::BYTES_PER_TIMER,
@@ -38,6 +39,8 @@ pub struct Footprint {
     pub pair: usize,
     /// Per entry of a table, where observers receive the heartbeats of all members in tables.
     pub table_entry: usize,
+    /// Per such table, without its entries.
+    pub table: usize,
     /// Per opinion that a node is dead.
     pub opinion: usize,
     /// Per event in the queue.

@@ -30,6 +30,8 @@ pub(super) fn detector_cost(scenario: &Scenario) -> RunCost {
     let pairs = members * cost.watches;
     // Memory is also reserved for pairs that are not in use from the start.
     let pair_slots = pairs + members * cost.reserved_watches;
+    let has_tables = cost.table_entries > 0.0;
+    let tables = if has_tables { members } else { 0.0 };
     let table_entries = members * cost.table_entries;
 
     let footprint = footprint_of(scenario);
@@ -50,7 +52,8 @@ pub(super) fn detector_cost(scenario: &Scenario) -> RunCost {
 
     let detector_bytes = nodes * BYTES_PER_SCORED_NODE as f64
         + pair_slots * footprint.pair as f64
-        + table_entries * footprint.table_entry as f64
+        + tables * footprint.table as f64
++ table_entries * footprint.table_entry as f64
         + (pair_slots + table_entries) * history_per_pair
         + channels * pair_slots * (footprint.pair as f64 + history_per_pair)
         + pending_checks * footprint.event as f64 * QUEUE_SLACK
@@ -60,7 +63,6 @@ pub(super) fn detector_cost(scenario: &Scenario) -> RunCost {
         + rate_limit_bytes(scenario, nodes, opinions)
         + opinions * (footprint.opinion as f64 + protocol_opinion_bytes);
 
-    let has_tables = cost.table_entries > 0.0;
     let fixed_pair_bytes = if has_tables { footprint.table_entry } else { footprint.pair };
     RunCost {
         detector_bytes,

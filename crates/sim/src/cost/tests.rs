@@ -245,3 +245,17 @@ fn byte_counts_are_formatted_with_a_unit() {
         assert_eq!(format_bytes(bytes), text);
     }
 }
+
+#[test]
+fn the_memory_of_gossip_over_tcp_is_near_its_measured_peak() {
+    let text = "topology = { kind = 'gossip', interval = '1s', fanout = 3, exchange = 'push' }
+        detector = { kind = 'timeout', timeout = '10s' }
+        network.transport = 'tcp'
+        duration = '20m'";
+    // The megabytes by which the peak of the process exceeds that with ten nodes.
+    for (nodes, faults, measured) in [(10_000, "", 21.0), (20_000, "", 42.0)] {
+        let sets = [&*format!("cluster.nodes={nodes}"), &format!("faults=[{faults}]")];
+        let bytes = RunCost::of(&scenario("gossip", text, &sets)).memory_bytes - FIXED_BYTES;
+        assert!((0.8..1.6).contains(&(bytes / 1e6 / measured)), "{sets:?}: {bytes}");
+    }
+}

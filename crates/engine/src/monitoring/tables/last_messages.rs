@@ -35,6 +35,9 @@ const USUAL_MESSAGES_AFTER_CLEANUP: usize = 25;
 /// The memory for each subject: one bit in each message that is stored just before a cleanup.
 pub(super) const BYTES_PER_ENTRY: usize =
     (USUAL_MESSAGES_AFTER_CLEANUP + MESSAGES_BETWEEN_CLEANUPS).div_ceil(8);
+/// The memory for each observer, however few subjects it has: the headers of these messages.
+pub(super) const BYTES_PER_OBSERVER: usize = size_of::<Messages>()
+    + (USUAL_MESSAGES_AFTER_CLEANUP + MESSAGES_BETWEEN_CLEANUPS) * size_of::<Header>();
 
 /// One detector's view of the last messages of all observers.
 pub(super) struct LastMessages {
