@@ -11,6 +11,7 @@ mod tests;
 
 use hbsim_base::units::{Span, format_bytes};
 use hbsim_engine::BYTES_PER_SCORED_NODE;
+use hbsim_engine::faults::FaultConfig;
 use hbsim_engine::latencies::LatencyDistribution;
 use hbsim_engine::metrics::RunRecord;
 use hbsim_engine::outcome::CrashRecord;
@@ -110,6 +111,11 @@ impl RunCost {
         let topology_state = members * per_member.bytes;
         let payloads_in_flight = in_flight * per_member.payload_bytes * QUEUE_SLACK;
         let event_queue = queued_events * footprint.event as f64 * QUEUE_SLACK;
+        let blocked_tables = if has_tables && network.has_tcp() {
+            blocked_table_bytes(scenario, per_member, interval)
+        } else {
+            0.0
+        };
         let fault_plan = fault_changes * BYTES_PER_CHANGE;
         let message_counts =
             counted_seconds * (message_kinds * BYTES_PER_COUNT + size_of::<Vec<u64>>() as f64);
@@ -120,6 +126,7 @@ impl RunCost {
             + event_queue
             + link_state_bytes(network, nodes)
             + connection_bytes(network, links.min(in_flight))
+            + blocked_tables
             + fault_plan
             + message_counts
             + FIXED_BYTES
@@ -230,6 +237,44 @@ fn time_in_flight_s(network: &NetworkConfig, duration: Span) -> f64 {
 fn connection_bytes(network: &NetworkConfig, busy_links: f64) -> f64 {
     const BYTES_PER_CONNECTION: f64 = 700.0;
     if network.has_tcp() { busy_links * BYTES_PER_CONNECTION } else { 0.0 }
+}
+
+/// Memory for the gossip that TCP holds back during the worst partition. Members keep choosing new
+/// partners, so ever more connections are stuck, each with tables of its own.
+fn blocked_table_bytes(scenario: &Scenario, per_member: Cost, interval: f64) -> f64 {
+    const BYTES_PER_SEGMENT: f64 = 80.0;
+    let cluster = scenario.cluster();
+    let members = f64::from(cluster.members);
+    let reconnect_after = scenario.network.connections().reconnect_after.seconds();
+    // A blocked message gets no reply.
+    let replies = scenario.topology_model().traffic.map_or(0.0, |traffic| traffic.replies);
+    let sent_per_s = members * (per_member.messages - replies) / interval;
+
+    let mut most: f64 = 0.0;
+    for fault in &scenario.faults {
+        let (FaultConfig::Partition(partition), Some(timing)) = (fault, fault.timing()) else {
+            continue;
+        };
+        let length = match timing.duration() {
+            Some(lengths) => mean_latency_within(&lengths, scenario.duration),
+            None => {
+                let start = timing.planned_periods().next().map_or(Span::ZERO, |first| first.start);
+                (scenario.duration.seconds() - start.seconds()).max(0.0)
+            }
+        };
+        let share = partition.blocked_share(&cluster, length);
+
+        let connections = share * (sent_per_s * length).min(members * members);
+        // A connection that is replaced only keeps its newest message.
+        let messages = (share * sent_per_s * length.min(reconnect_after)).max(connections);
+        // The messages of one round share their table.
+        let tables = messages.min(members * length / interval);
+        let bytes = connection_bytes(&scenario.network, connections)
+            + messages * BYTES_PER_SEGMENT
+            + tables * per_member.payload_bytes;
+        most = most.max(bytes);
+    }
+    most
 }
 
 /// Memory for the overrides that apply to the links of each node.

@@ -151,6 +151,26 @@ impl Partition {
         links
     }
 
+    /// Roughly the share of all links that it blocks at once, if it lasts for `length_s` seconds.
+    pub fn blocked_share(&self, cluster: &Cluster, length_s: f64) -> f64 {
+        let share_of = |side: &Target| f64::from(side.size(cluster)) / f64::from(cluster.nodes());
+        let Some(isolated) = &self.isolate else {
+            let in_groups: f64 = self.sides().iter().map(share_of).sum();
+            return self.sides().iter().map(share_of).map(|side| side * (in_groups - side)).sum();
+        };
+
+        let mut share = share_of(isolated);
+        if !self.timing.hits_together(isolated)
+            && self.timing.is_random()
+            && let Some(period) = self.timing.period()
+        {
+            // Each node has outages of its own, so only some are isolated at the same time.
+            share *= (length_s / period.seconds()).min(1.0);
+        }
+        // A link is blocked unless both of its ends are spared.
+        1.0 - (1.0 - share) * (1.0 - share)
+    }
+
     /// Whether some members are in no group, so that it only breaks some links.
     pub fn leaves_members_out(&self, cluster: Cluster) -> bool {
         let in_groups =

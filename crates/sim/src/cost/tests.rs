@@ -253,7 +253,12 @@ fn the_memory_of_gossip_over_tcp_is_near_its_measured_peak() {
         network.transport = 'tcp'
         duration = '20m'";
     // The megabytes by which the peak of the process exceeds that with ten nodes.
-    for (nodes, faults, measured) in [(10_000, "", 21.0), (20_000, "", 42.0)] {
+    for (nodes, faults, measured) in [
+        (10_000, "", 21.0),
+        (20_000, "", 42.0),
+        (1_000, "{kind='partition',groups=['n0..n499','n500..n999'],at='5s',for='60s'}", 162.0),
+        (100, "{kind='partition',groups=['n0..n49','n50..n99'],at='5s'}", 33.0),
+    ] {
         let sets = [&*format!("cluster.nodes={nodes}"), &format!("faults=[{faults}]")];
         let bytes = RunCost::of(&scenario("gossip", text, &sets)).memory_bytes - FIXED_BYTES;
         assert!((0.8..1.6).contains(&(bytes / 1e6 / measured)), "{sets:?}: {bytes}");
