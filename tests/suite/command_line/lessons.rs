@@ -249,3 +249,52 @@ fn a_bar_says_none_or_all_only_if_that_is_exact() {
     assert!(text.contains(" 0.0 %") && text.contains(">99.9 %"), "{text}");
     assert!(fs::read_to_string(folder.join("bars.svg")).expect("a chart").contains("&gt;99.9 %"));
 }
+
+#[test]
+fn options_overrule_the_seed_and_the_runs_of_a_case() {
+    let text = format!("{TINY}sweep.cases = {{ a = {{ seed = 5, replications = 3 }}, b = {{}} }}");
+    for (option, line) in [("--seed=9", "seed = 9"), ("--replications=20", "replications = 20")] {
+        let shown = hbsim_with_input(&text, &["show", "-", "--resolved", option]).stdout;
+        assert!(shown.contains(line), "{shown}");
+    }
+}
+
+#[test]
+fn a_copy_of_an_exercise_is_known_by_the_name_of_its_file() {
+    let folder = tiny_scenarios("copy");
+    fs::write(folder.join("1-packet-loss.toml"), TINY).expect("it can be written");
+    assert!(hbsim_in(&folder, "run 1-packet-loss.toml").stdout.contains("does not solve"));
+}
+
+#[test]
+fn a_stored_solution_is_still_a_solution() {
+    let folder = tiny_scenarios("stored-solution");
+    for line in ["run 6-split-brain --set=quorum=4 --out=out", "run out/scenario.toml"] {
+        assert_eq!(hbsim_in(&folder, line).code, Some(0), "{line}");
+    }
+}
+
+#[test]
+fn a_narrow_table_keeps_the_harm_that_a_lesson_is_about() {
+    let axes = "--sweep=timeout=2s,3s --sweep=interval=1s,500ms --sweep=loss=0,0.1";
+    let text = run(&format!("sweep split-brain --set=duration=4m {axes}")).stdout;
+    assert!(text.lines().any(|line| line.contains("  brain")), "{text}");
+}
+
+#[test]
+fn a_chart_that_is_asked_for_by_name_has_its_own_labels() {
+    let folder = tiny_scenarios("named-charts");
+    for (line, right, wrong) in [
+        ("run split-brain --replications=1 --chart=partition", "declared dead", "quorum of 3"),
+        (
+            "sweep lossy.toml --sweep=loss=0,1 --sweep=timeout=2s,3s --set=warmup=10s \
+             --show=query_accuracy --chart=heat-map",
+            ">0 %<",
+            "none observed",
+        ),
+    ] {
+        assert_eq!(hbsim_in(&folder, &format!("{line} --report=c.svg")).code, Some(0), "{line}");
+        let chart = fs::read_to_string(folder.join("c.svg")).expect("a chart");
+        assert!(chart.contains(right) && !chart.contains(wrong), "{line}");
+    }
+}

@@ -1,6 +1,6 @@
 use super::canvas::Text;
 use super::labels::width_of;
-use super::scale::format_duration;
+use super::scale::{Scale, format_duration};
 use crate::chart::{
     AxisUnit, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell, Lane,
     Mark, NodeCondition, NumberAxis, OpinionPeriod, StackedBar, VerticalLine,
@@ -296,5 +296,14 @@ fn the_rounded_seconds_of_a_duration_carry_over() {
         (7199.9996, "2 h"),
     ] {
         assert_eq!(format_duration(seconds), text);
+    }
+}
+
+#[test]
+fn a_tick_stands_at_the_value_that_its_text_says() {
+    let scale = Scale { low: 10.0, high: 10.025, ..Scale::default() }.between(0.0, 560.0);
+    for tick in scale.ticks(56.0) {
+        let value = tick.text.parse().expect("a number");
+        assert!((scale.pixel(value) - tick.pixel).abs() < 0.1, "{}", tick.text);
     }
 }
