@@ -146,7 +146,7 @@ impl RunReport<'_> {
     }
 
     /// Puts a time into words, given its `total` over all runs in seconds: `3 s per run`, or `3 s per
-    /// crash` if only crashes can cause it.
+    /// crash` if only crashes of the leader can cause it.
     fn total_time_text(&self, total: f64) -> String {
         if self.only_crashes_matter() {
             format!("{} per crash", short_duration(total / self.total(Metric::Crashes)))
@@ -155,9 +155,11 @@ impl RunReport<'_> {
         }
     }
 
-    /// Whether there were crashes, but not a single wrong opinion or false positive.
+    /// Whether leaders crashed, but no other node, and there was no wrong opinion or false positive.
     fn only_crashes_matter(&self) -> bool {
+        let mut crashes = self.records.iter().flat_map(|run| &run.outcome.crashes);
         self.total(Metric::Crashes) > 0.0
+            && crashes.all(|crash| crash.was_leader)
             && self.total(Metric::WrongOpinions) == 0.0
             && self.total(Metric::FalsePositives) == 0.0
     }

@@ -109,6 +109,26 @@ fn sentences_agree_with_the_runs() {
 }
 
 #[test]
+fn answers_tell_the_leader_from_its_followers_and_its_store() {
+    let rows = [
+        (
+            "run b.toml --set=topology=leader \
+             --set=faults=[{kind='crash',nodes='leader',at='20s',for='10s'}]",
+            "s per crash; never two",
+            "",
+        ),
+        (
+            "run b.toml --set=topology=leader \
+             --set=faults=[{kind='crash',nodes='leader',at='20s',for='10s'}] \
+             --set=faults.1={kind='crash',nodes='n3',at='50s',for='20s'}",
+            "s per run; never two",
+            "",
+        ),
+    ];
+    check("leaders", &rows);
+}
+
+#[test]
 fn charts_say_what_they_draw() {
     let rows = [
         (

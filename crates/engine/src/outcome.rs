@@ -182,7 +182,8 @@ impl Scorer {
     ) {
         self.causes.condition_changed(change, now);
         let opinions = self.wrong_opinions.opinions();
-        self.failures.condition_changed(change, watched, opinions, verdicts, now);
+        let was_leader = self.leadership.is_leader(change.node);
+        self.failures.condition_changed(change, was_leader, watched, opinions, verdicts, now);
         self.false_positives.condition_changed(change, &self.causes, verdicts, now);
         self.wrong_opinions.condition_changed(change, now);
         self.uptime.condition_changed(change, verdicts, now);

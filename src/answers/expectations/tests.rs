@@ -66,6 +66,7 @@ fn run_with_detections(detection_s: impl IntoIterator<Item = u64>) -> RunRecord 
             at: Time::ZERO,
             restarted: None,
             already_declared: false,
+            was_leader: false,
             was_unobserved: false,
             decidable_again: None,
             first_detected: declared,

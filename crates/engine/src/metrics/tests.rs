@@ -210,6 +210,7 @@ fn the_mean_for_all_observers_is_that_of_the_last_detections() {
             at: at(10),
             restarted: None,
             already_declared: false,
+            was_leader: false,
             was_unobserved: false,
             decidable_again: None,
             first_detected: first,

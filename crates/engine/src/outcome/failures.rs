@@ -77,6 +77,7 @@ impl Failures {
     pub(super) fn condition_changed(
         &mut self,
         change: Change,
+        was_leader: bool,
         watched: &[NodeId],
         opinions: &Opinions,
         verdicts: &Verdicts,
@@ -114,7 +115,7 @@ impl Failures {
             }
         }
         if !after.is_live() && !self.open.contains(node) {
-            self.begin(change, opinions, verdicts, now);
+            self.begin(change, was_leader, opinions, verdicts, now);
         }
         self.update_times(node, verdicts, now);
 
@@ -126,7 +127,14 @@ impl Failures {
         }
     }
 
-    fn begin(&mut self, change: Change, opinions: &Opinions, verdicts: &Verdicts, now: Time) {
+    fn begin(
+        &mut self,
+        change: Change,
+        was_leader: bool,
+        opinions: &Opinions,
+        verdicts: &Verdicts,
+        now: Time,
+    ) {
         let node = change.node;
         // A node that leaves only stops afterwards. So if it is down already, it has crashed.
         let after = change.after;
@@ -139,6 +147,7 @@ impl Failures {
         let already_declared = verdicts.is_marked_down(node);
         let record = CrashRecord {
             already_declared,
+            was_leader,
             declared: already_declared.then_some(now),
             ..CrashRecord::new(node, now)
         };

@@ -25,6 +25,10 @@ impl LeadershipCounter {
         LeadershipCounter { count_from, ..LeadershipCounter::default() }
     }
 
+    pub(super) fn is_leader(&self, node: NodeId) -> bool {
+        self.leaders.contains(&node)
+    }
+
     pub(super) fn election_started(&mut self, now: Time) {
         if now >= self.count_from {
             self.outcome.elections += 1;

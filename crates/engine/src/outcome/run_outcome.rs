@@ -261,6 +261,8 @@ pub struct CrashRecord {
     pub restarted: Option<Time>,
     /// Whether the cluster had already marked it down. Then there was nothing to detect.
     pub already_declared: bool,
+    /// Whether it acted as the leader until it crashed.
+    pub was_leader: bool,
     /// Whether nobody could decide about the node for most of the crash.
     pub was_unobserved: bool,
     /// When the last period before the verdict ended in which nobody could decide.
@@ -311,6 +313,7 @@ impl CrashRecord {
             at,
             restarted: None,
             already_declared: false,
+            was_leader: false,
             was_unobserved: false,
             decidable_again: None,
             first_detected: None,
