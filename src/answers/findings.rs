@@ -5,7 +5,8 @@
 //! long.
 
 use hbsim_base::units::{Span, counted, format_number, percent, short_duration, short_number};
-use hbsim_sim::results::{CrashOutcome, DetectedBy, Estimates, Metric, RunRecord};
+use hbsim_sim::model::TopologyConfig;
+use hbsim_sim::results::{CrashOutcome, CrashRecord, DetectedBy, Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::Scenario;
 
 use super::clients::request_count;
@@ -72,8 +73,10 @@ pub(crate) struct MissedCrashes {
     all_crashes: f64,
     /// The longest time that one of them has lasted.
     longest: Span,
-    /// Whether they lasted until their run ended.
+    /// Whether a longer run might have detected them.
     pub are_pending: bool,
+    /// Whether they hit nodes that are never declared dead. See [`is_ignored`].
+    are_ignored: bool,
     /// See [`failure_noun`].
     noun: &'static str,
 }
@@ -126,24 +129,28 @@ impl Finding {
         }
 
         let missed = DetectedBy::Authority.missed(runs);
-        // The missed crashes with one outcome; `None` if there are none.
-        let ended_as = |outcome| {
-            let matching =
-                missed.iter().filter(move |(run, crash)| run.outcome_of(crash) == outcome);
+        // The missed crashes with one outcome, if there are any. Ignored crashes count as having none.
+        let ended_as = |outcome: Option<CrashOutcome>| {
+            let matching = missed.iter().filter(move |(run, crash)| match outcome {
+                Some(outcome) => !is_ignored(crash, scenario) && run.outcome_of(crash) == outcome,
+                None => is_ignored(crash, scenario),
+            });
             Some(MissedCrashes {
                 longest: matching
                     .clone()
                     .map(|(run, crash)| crash.length(run.outcome.end))
                     .max()?,
-                are_pending: outcome == CrashOutcome::Pending,
+                are_pending: outcome == Some(CrashOutcome::Pending),
+                are_ignored: outcome.is_none(),
                 count: matching.count() as f64,
                 all_crashes: total(Metric::Crashes),
                 noun: failure_noun(scenario),
             })
         };
-        findings.extend(ended_as(CrashOutcome::Unobserved).map(Finding::Unobserved));
-        findings.extend(ended_as(CrashOutcome::Pending).map(Finding::Undetected));
-        findings.extend(ended_as(CrashOutcome::Unnoticed).map(Finding::Undetected));
+        findings.extend(ended_as(Some(CrashOutcome::Unobserved)).map(Finding::Unobserved));
+        findings.extend(ended_as(Some(CrashOutcome::Pending)).map(Finding::Undetected));
+        findings.extend(ended_as(Some(CrashOutcome::Unnoticed)).map(Finding::Undetected));
+        findings.extend(ended_as(None).map(Finding::Undetected));
 
         let overlooked = runs.iter().map(|run| run.outcome.longest_overlooked).max();
         let seconds = overlooked.unwrap_or_default().seconds();
@@ -244,6 +251,9 @@ impl Finding {
             Finding::Unobserved(failures) => {
                 format!("{}, because {NOBODY_CAN_DECIDE}.", failures.clause())
             }
+            Finding::Undetected(failures) if failures.are_ignored => {
+                format!("{}, because {ONLY_THE_LEADER}.", failures.clause())
+            }
             Finding::Undetected(failures) if failures.are_pending => format!(
                 "{} before the run ends, which is up to {} later.",
                 failures.clause(),
@@ -264,6 +274,19 @@ impl Finding {
 
 /// The reason that `run` and `why` both give for an unobserved crash.
 pub(super) const NOBODY_CAN_DECIDE: &str = "too few observers are alive to decide";
+
+/// The reason that they give for an ignored crash.
+pub(super) const ONLY_THE_LEADER: &str = "only a leader is ever declared dead";
+
+/// Whether a crash has no verdict because it hit a follower, and the topology only judges leaders.
+pub(super) fn is_ignored(crash: &CrashRecord, scenario: &Scenario) -> bool {
+    let ignores_followers = match &scenario.topology {
+        TopologyConfig::Lease(_) => true,
+        TopologyConfig::Leader(leader) => !leader.evict_followers,
+        _ => false,
+    };
+    ignores_followers && !crash.was_leader && crash.declared.is_none()
+}
 
 impl MissedCrashes {
     /// `2 of 40 crashes are not detected`

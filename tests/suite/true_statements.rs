@@ -124,6 +124,30 @@ fn answers_tell_the_leader_from_its_followers_and_its_store() {
             "s per run; never two",
             "",
         ),
+        (
+            "run b.toml --set=topology=lease \
+             --set=faults=[{kind='crash',nodes='n3',at='20s'}]",
+            "(0 of 10), because only a leader",
+            "before the run ends",
+        ),
+        (
+            "run b.toml --set=topology=lease \
+             --set=faults=[{kind='crash',nodes='n3',at='20s',for='40s'}]",
+            "(0 of 10), because only a leader",
+            "is back before",
+        ),
+        (
+            "why b.toml --set=topology=leader --set=evict_followers=false \
+             --set=faults=[{kind='crash',nodes='n3',at='20s'}]",
+            "n3 did not lead",
+            "before the cluster noticed",
+        ),
+        (
+            "why b.toml --set=topology=lease \
+             --set=faults=[{kind='crash',nodes='leader',at='119s'}]",
+            "before the cluster noticed",
+            "did not lead",
+        ),
     ];
     check("leaders", &rows);
 }

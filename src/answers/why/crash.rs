@@ -22,7 +22,7 @@ use hbsim_sim::scenario::Timeout;
 
 use super::wrong_opinion::duration_text;
 use super::{Incident, IncidentContext, IncidentReport, format_duration, format_time};
-use crate::answers::findings::NOBODY_CAN_DECIDE;
+use crate::answers::findings::{NOBODY_CAN_DECIDE, ONLY_THE_LEADER, is_ignored};
 
 /// Creates the report of a crash.
 pub(super) fn explain_crash(
@@ -403,6 +403,9 @@ impl Detection<'_> {
 /// recorded, so it is the same as in `hbsim run`.
 fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String {
     let subject = context.subject_name();
+    if is_ignored(crash, context.scenario) {
+        return format!("{subject} did not lead, and {ONLY_THE_LEADER}.");
+    }
     let reason = match crash.outcome(context.scenario.time_to_detect()) {
         CrashOutcome::Detected | CrashOutcome::AlreadyDead => {
             return format!(
@@ -431,11 +434,7 @@ fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String
              finds it: cluster.heartbeats_by = \"application\"."
         )
     } else {
-        let mut pause = paused_observer_text(crash, context).unwrap_or_default();
-        if matches!(scenario.topology, TopologyConfig::Lease(_)) {
-            pause +=
-                " Only the holder of the lease is watched, so no other crash is ever detected.";
-        }
+        let pause = paused_observer_text(crash, context).unwrap_or_default();
         match scenario.timeout() {
             Timeout::Fixed(timeout) => format!("{reason} The timeout is {timeout}.{pause}"),
             _ => format!("{reason}{pause}"),

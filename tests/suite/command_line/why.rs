@@ -232,7 +232,7 @@ fn an_explanation_allows_for_a_second_circumstance() {
             "{kind='crash',nodes='n1',at='1m'},{kind='partition',isolate='n2..n3',at='1m',for='70s'}",
             "the election, which needs a majority",
         ),
-        ("paused-lease-holder", "{kind='crash',nodes='n1',at='1m'}", "Only the holder"),
+        ("paused-lease-holder", "{kind='crash',nodes='n1',at='1m'}", "n1 did not lead"),
         (
             "gc-pauses --nodes=1 --set=timeout=3s",
             "{kind='pause',nodes='n0',at='90s',for='1.5s'},{kind='pause',nodes='m0',at='91s',for='9s'}",
