@@ -23,7 +23,7 @@ use hbsim_sim::scenario::Scenario;
 
 use super::Summary;
 use super::basis::Basis;
-use super::causes::{CAUSES, FAILURE_CAUSES};
+use super::causes::FAILURE_CAUSES;
 use super::expectations::{ExpectationResult, Grade};
 use super::findings::Finding;
 use super::harms::HARMS;
@@ -118,7 +118,7 @@ impl Alternative {
             rare_faults: summary.rare_faults.clone(),
             finding: summary.findings.first().copied(),
             harms: summary.harms.clone(),
-            causes: [summary.main_causes(&CAUSES), summary.main_causes(&FAILURE_CAUSES)],
+            causes: [summary.main_causes(&summary.causes), summary.main_causes(&FAILURE_CAUSES)],
             burst_sentence: summary.burst_sentence.clone(),
             omissions: summary.omission_sentences(),
             goals: summary.goals.clone(),

@@ -1,10 +1,12 @@
 //! The causes of false positives and of failed requests in words.
 
 use hbsim_base::units::sort_by_number;
+use hbsim_sim::model::TopologyConfig;
 use hbsim_sim::results::{Cause, FailureCause, Metric};
+use hbsim_sim::scenario::Scenario;
 
 /// A cause in words, and the metric that counts its cases.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct NamedCause {
     pub name: &'static str,
     pub metric: Metric,
@@ -21,6 +23,16 @@ pub(super) const CAUSES: [NamedCause; Cause::ALL.len()] = [
     NamedCause { name: "starting nodes", metric: Metric::FalsePositivesStartUp },
     NamedCause { name: "late heartbeats", metric: Metric::FalsePositivesLatency },
 ];
+
+/// [`CAUSES`] in the words that fit a scenario. An observer that is down usually causes no false
+/// positive, but the holder of a lease gives up without its store.
+pub(super) fn causes_in(scenario: &Scenario) -> [NamedCause; Cause::ALL.len()] {
+    let mut causes = CAUSES;
+    if matches!(scenario.topology, TopologyConfig::Lease(_)) {
+        causes[Cause::ObserverPause as usize].name = "an unavailable store or observer";
+    }
+    causes
+}
 
 /// The causes of failed requests.
 pub(super) const FAILURE_CAUSES: [NamedCause; FailureCause::ALL.len()] = [

@@ -17,7 +17,7 @@ use self::ResultColumn::{
     Replications, RunsDigest, Value,
 };
 use super::basis::Basis;
-use super::causes::{CAUSES, FAILURE_CAUSES, NamedCause, main_causes};
+use super::causes::{CAUSES, FAILURE_CAUSES, NamedCause, causes_in, main_causes};
 use super::expectations::{ExpectationResult, Grade, UnnoticedCrashes, check_expectation};
 use super::findings::{Finding, IMPOSSIBLE};
 use super::harms::{HARMS, notable_harms};
@@ -55,6 +55,8 @@ pub struct Summary {
     pub(super) preset_omissions: Vec<Omission>,
     /// What its numbers depend on.
     pub(super) basis: Basis,
+    /// What its answers call the causes of false positives.
+    pub(super) causes: [NamedCause; CAUSES.len()],
     /// The digest of all runs.
     pub(crate) digest: Digest,
 }
@@ -94,6 +96,7 @@ impl Summary {
             unnoticed: DetectedBy::ALL.map(|observers| UnnoticedCrashes::of(observers, records)),
             constant_counts: Metric::ALL.iter().copied().filter(is_constant).collect(),
             basis: Basis::of(scenario),
+            causes: causes_in(scenario),
             preset_omissions: scenario.omissions(has_restart_loop),
             setting: setting_cells(scenario),
             findings: Finding::all_in(scenario, records, &estimates),
@@ -180,7 +183,7 @@ impl Summary {
             Low(metric) => number_cell(interval(metric).map(|ends| ends.low)),
             High(metric) => number_cell(interval(metric).map(|ends| ends.high)),
             FirstFinding => self.findings.first().map_or("", |finding| finding.mark()).to_owned(),
-            MainCause => self.main_causes(&CAUSES),
+            MainCause => self.main_causes(&self.causes),
             CauseOfFailedRequests => self.main_causes(&FAILURE_CAUSES),
             DecidedBy => self.basis.decided_by.to_owned(),
             Note => self.basis.note(),

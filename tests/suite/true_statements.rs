@@ -148,6 +148,24 @@ fn answers_tell_the_leader_from_its_followers_and_its_store() {
             "before the cluster noticed",
             "did not lead",
         ),
+        (
+            "run b.toml --set=topology=lease \
+             --set=faults=[{kind='crash',nodes='m0',at='20s',for='30s'}]",
+            "because of an unavailable store",
+            "late heartbeats",
+        ),
+        (
+            "why b.toml --wrong-opinion=1 --set=topology=lease --set=poll_every=['1s','1s'] \
+             --set=faults=[{kind='crash',nodes='m0',at='20s',for='30s'}]",
+            "The store was unavailable for 30 s",
+            "",
+        ),
+        (
+            "why b.toml --wrong-opinion=1 --set=topology=lease --set=poll_every=['1s','1s'] \
+             --set=faults=[{kind='pause',nodes='m0',at='20s',for='30s'}]",
+            "The store was unavailable for 30 s",
+            "",
+        ),
     ];
     check("leaders", &rows);
 }

@@ -93,6 +93,7 @@ fn expectation(metric: &str, bound: &str) -> Expectation {
 
 fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult {
     let summary = Summary {
+        causes: CAUSES,
         harms: Vec::new(),
         unnoticed: DetectedBy::ALL.map(|observers| UnnoticedCrashes::of(observers, records)),
         rare_faults: Vec::new(),

@@ -146,7 +146,8 @@ pub(super) fn wrong_opinions_over_time(report: &RunReport<'_>) -> Option<Chart> 
     // A cause is a position, both in `CAUSES` and in the counts of a bin.
     let occurs = |cause: &usize| data.wrong_opinions.iter().any(|bin| bin[*cause] > 0);
     let causes: Vec<usize> = (0..CAUSES.len()).filter(occurs).collect();
-    let mut categories = Vec::from_iter(causes.iter().map(|cause| CAUSES[*cause].name.to_owned()));
+    let mut categories =
+        Vec::from_iter(causes.iter().map(|cause| report.summary.causes[*cause].name.to_owned()));
     let mut bars = Vec::new();
     for (bin, TimeRange { from, until }) in data.bins() {
         let heights = causes.iter().map(|cause| data.wrong_opinions[bin][*cause] as f64);

@@ -10,7 +10,6 @@ use hbsim_report::chart::{Chart, Drawing, ErrorBar};
 use hbsim_sim::results::{Cause, DurationClass};
 
 use super::RunReport;
-use crate::answers::causes::CAUSES;
 use crate::answers::charts::{round_for_chart, share_axis};
 
 /// More bars would not fit on one screen with the table.
@@ -52,7 +51,7 @@ pub(super) fn durations_chart(report: &RunReport<'_>) -> Option<Chart> {
     let mut bars = Vec::new();
     for ((duration, cause), count) in counts {
         let duration = duration_text(duration);
-        bars.push(match cause.map(|cause| CAUSES[cause as usize].name) {
+        bars.push(match cause.map(|cause| report.summary.causes[cause as usize].name) {
             Some(cause) => bar(format!("{duration} ({cause})"), cause, count),
             None => bar(duration, "", count),
         });

@@ -8,7 +8,7 @@ use hbsim_sim::model::SilentRegion;
 use hbsim_sim::results::{DetectedBy, Metric};
 
 use super::RunReport;
-use crate::answers::causes::{CAUSES, NamedCause, main_causes};
+use crate::answers::causes::{NamedCause, main_causes};
 use crate::answers::findings::failure_noun;
 use crate::answers::harms::{fails_over, node_seconds};
 use crate::answers::rare_faults::too_short_sentence;
@@ -195,7 +195,7 @@ fn cause_clause(report: &RunReport<'_>) -> String {
     }
 
     let is_gossip = report.scenario.topology_properties().has_tables();
-    let counts = CAUSES.map(|NamedCause { name, metric }| match metric {
+    let counts = report.summary.causes.map(|NamedCause { name, metric }| match metric {
         Metric::FalsePositivesLatency if is_gossip => {
             ("heartbeats that spread too slowly", report.total(metric))
         }

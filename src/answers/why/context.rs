@@ -17,7 +17,7 @@ use hbsim_sim::events::{
     ActiveFault, Event, EventFilter, MessageInfo, MessageStep, OpinionChange, Period, ROLE_MESSAGE,
     RecordedEvents, Silence, TimedEvent,
 };
-use hbsim_sim::model::{DegradedLinks, FaultEffect, NodeId, Opinion, Partitions};
+use hbsim_sim::model::{DegradedLinks, FaultEffect, NodeId, Opinion, Partitions, TopologyConfig};
 use hbsim_sim::results::{Cause, CrashRecord};
 use hbsim_sim::scenario::Scenario;
 
@@ -338,6 +338,12 @@ pub(super) fn concerns_pair(
             }
         },
         FaultEffect::Surge { .. } => scenario.load().is_some(),
-        _ => pair.contains(&fault.node),
+        _ => pair.contains(&fault.node) || hits_store(fault, scenario),
     }
+}
+
+/// Whether a fault hits the store of a lease, through which all heartbeats pass.
+pub(super) fn hits_store(fault: &ActiveFault, scenario: &Scenario) -> bool {
+    matches!(scenario.topology, TopologyConfig::Lease(_))
+        && fault.node.is_some_and(|node| !scenario.cluster().is_member(node))
 }

@@ -25,7 +25,7 @@ use hbsim_sim::events::{Event, MessageInfo, MessageStep, Period};
 use hbsim_sim::model::{Authority, Capacity, FaultEffect, NodeId, NodeRole, Opinion};
 use hbsim_sim::results::{Cause, WrongOpinion, WrongOpinionEnd};
 
-use super::context::is_between;
+use super::context::{hits_store, is_between};
 use super::event_lines::kind_text;
 use super::remedies::{self, Remedy};
 use super::{
@@ -152,7 +152,9 @@ impl Investigation<'_> {
             }
             Cause::Partition => because("a partition separated them", self.partition_details()),
             Cause::Pause => self.diagnose_stall().unwrap_or_else(|| self.diagnose_pause()),
-            Cause::ObserverPause => self.diagnose_observer_pause(),
+            Cause::ObserverPause => {
+                self.diagnose_store().unwrap_or_else(|| self.diagnose_observer_pause())
+            }
             Cause::Overload => {
                 because("messages arrived faster than they were handled", self.overload_details())
             }
@@ -345,6 +347,25 @@ impl Investigation<'_> {
             summary: format!("the application of {subject} stalled"),
             details: format!("The application of {subject} stalled{duration}. {effect}"),
         })
+    }
+
+    /// Blames the store of a lease, if that was away for longer than the candidate that polls it.
+    fn diagnose_store(&self) -> Option<Diagnosis> {
+        let Self { context, opinion, observer, subject, .. } = self;
+        let absence = context.longest_fault(self.last_heartbeat_sent..opinion.start, |fault| {
+            let halts = fault.effect.ends_process()
+                || matches!(fault.effect, FaultEffect::Pause(_) | FaultEffect::Hang);
+            (halts && hits_store(fault, context.scenario))
+                || context.pauses(fault, opinion.pair.observer)
+        })?;
+        if matches!(&absence.event, Event::FaultStarted(fault) if fault.node == context.observer) {
+            return None;
+        }
+        let details = format!(
+            "The store was unavailable{}, so {observer} saw no renewal by {subject}.",
+            duration_text(Some(absence))
+        );
+        Some(because("the store was unavailable", details))
     }
 
     fn diagnose_observer_pause(&self) -> Diagnosis {

@@ -94,7 +94,20 @@ impl Causes {
         subject: NodeId,
         silence: Range<Time>,
     ) -> DueHeartbeats<'_> {
-        DueHeartbeats::new(self, &self.measurement.properties.heartbeats, subject, silence)
+        let heartbeats = &self.measurement.properties.heartbeats;
+        let start = silence.start;
+        let mut due = DueHeartbeats::new(self, heartbeats, subject, silence);
+
+        // Each renewal of a lease passes through the store, whoever waits for it.
+        if heartbeats.need_confirmation {
+            let store = self.measurement.cluster.monitor(0);
+            for interruptions in [&self.downtimes, &self.pauses] {
+                for period in interruptions.since(store, start) {
+                    due.held_up(period.clone(), Cause::ObserverPause);
+                }
+            }
+        }
+        due
     }
 
     /// An observer considers a subject dead.

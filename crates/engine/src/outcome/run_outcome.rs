@@ -124,7 +124,7 @@ pub enum Cause {
     /// The subject was paused when it should have sent a message.
     Pause,
     /// The observer was paused: it did not read a message, had no room for it, or did not send a
-    /// request.
+    /// request. The store of a lease counts as an observer, also while it is down.
     ObserverPause,
     /// A missing message waits in a receive queue, or was dropped because the queue was full.
     Overload,
