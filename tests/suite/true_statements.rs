@@ -171,6 +171,26 @@ fn answers_tell_the_leader_from_its_followers_and_its_store() {
 }
 
 #[test]
+fn why_blames_what_has_delayed_or_prevented_a_detection() {
+    let rows = [
+        (
+            "why b.toml --crash=1 --set=confirm_after=2s \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='pause',nodes='m0',at='23.5s',for='30s'}",
+            "30 s while m0 was paused",
+            "shorter confirm_after",
+        ),
+        (
+            "why b.toml --crash=1 --set=confirm_after=9s \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}]",
+            "shorter confirm_after",
+            "",
+        ),
+    ];
+    check("why-crash", &rows);
+}
+
+#[test]
 fn charts_say_what_they_draw() {
     let rows = [
         (

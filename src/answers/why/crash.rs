@@ -302,15 +302,12 @@ impl Detection<'_> {
             matches!(event, Event::VerdictDelayed(pair)
                 if self.context.is_observer(pair.observer))
         });
-        self.add(
-            delayed.unwrap_or(first_detected),
+        self.add_with_pauses(delayed.unwrap_or(first_detected),
             "while it was only suspected",
             "The longest part was the confirmation. A shorter confirm_after would help, but leaves less \
              time for a late heartbeat.",
         );
-        self.add(
-            first_detected,
-            "while the verdict was delayed by verdict.limit",
+        self.add_with_pauses(first_detected, "while the verdict was delayed by verdict.limit",
             "The longest part was the delay by verdict.limit. A higher rate would help, but limits false \
              positives less.",
         );
