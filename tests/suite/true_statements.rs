@@ -186,6 +186,13 @@ fn why_blames_what_has_delayed_or_prevented_a_detection() {
             "shorter confirm_after",
             "",
         ),
+        (
+            "why b.toml --crash=1 \
+             --set=faults=[{kind='hang',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='crash',nodes='n1',at='80s'}",
+            "then 3 s until the timeout expired",
+            "longest part was the timeout",
+        ),
     ];
     check("why-crash", &rows);
 }

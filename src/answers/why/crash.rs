@@ -266,6 +266,19 @@ impl Detection<'_> {
         first_detected: Time,
     ) {
         let scenario = self.context.scenario;
+        // Heartbeats can go on after a failure, for example those of a hung node. If that takes longer
+        // than the silence after them, the timeout is not to blame.
+        let last_heartbeat = self.time_of_last(since.min(suspected).just_after(), |event| {
+            matches!(event, Event::Message { message, step: MessageStep::Received, .. }
+                if message.from == self.context.subject && self.context.is_observer(message.to))
+        });
+        if let Some(last) = last_heartbeat
+            && last > self.reached + (suspected - last)
+        {
+            let advice = "The longest part passed while its heartbeats still arrived.";
+            self.add_with_pauses(last, "until its last message arrived", advice);
+        }
+
         // The subject is still trusted at `deadline`, so even a punctual check comes a nanosecond
         // later. That must not become a step. Only a check that is later still, such as a periodic
         // one, gets a step of its own.
