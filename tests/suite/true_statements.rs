@@ -193,6 +193,19 @@ fn why_blames_what_has_delayed_or_prevented_a_detection() {
             "then 3 s until the timeout expired",
             "longest part was the timeout",
         ),
+        (
+            "why b.toml --crash=2 \
+             --set=faults=[{kind='crash',nodes='n1',at='20s',for='6s'}] \
+             --set=faults.1={kind='crash',nodes='n1',at='28s'}",
+            "received from n1 was 1 s",
+            "",
+        ),
+        (
+            "why b.toml --crash=1 --nodes=12 --set=topology=gossip --set=timeout=5s \
+             --set=faults=[{kind='crash',nodes='n1',at='20s',for='10s'}]",
+            "longest part was the timeout",
+            "longest gap",
+        ),
     ];
     check("why-crash", &rows);
 }

@@ -371,10 +371,22 @@ impl Detection<'_> {
     /// Says which timeout would have been too short for the heartbeats before the crash.
     fn timeout_advice(&self) -> String {
         let context = self.context;
+        // A gap says nothing about the timeout if the subject was dead in it, or if its heartbeats
+        // also come through other nodes.
+        let failures = context.periods.iter().filter(|period| {
+            let Event::FaultStarted(fault) = &period.event else { return false };
+            let is_failure =
+                fault.effect.ends_process() || matches!(fault.effect, FaultEffect::Hang);
+            is_failure && fault.node == Some(context.subject) && period.until <= self.crash.at
+        });
+        let alive_since = failures.map(|period| period.until).max().unwrap_or(Time::ZERO);
+        let are_relayed = context.scenario.topology_properties().heartbeats.are_relayed;
+
         let mut arrivals = Vec::new();
         for (at, message, step) in context.message_steps() {
             if step == MessageStep::Received
-                && at <= self.crash.at
+                && !are_relayed
+                && (alive_since..=self.crash.at).contains(&at)
                 && message.from == context.subject
                 && context.is_observer(message.to)
             {
