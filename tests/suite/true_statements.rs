@@ -206,6 +206,22 @@ fn why_blames_what_has_delayed_or_prevented_a_detection() {
             "longest part was the timeout",
             "longest gap",
         ),
+        (
+            "why b.toml --crash=1 --set=timeout=30s \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='crash',nodes='m0',at='5s',for='20s'} \
+             --set=faults.2={kind='crash',nodes='m0',at='40s'}",
+            "m0 crashed at 40.000 s",
+            "",
+        ),
+        (
+            "why b.toml --crash=1 --set=monitors=2 --set=quorum=2 \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='crash',nodes='m1',at='21s',for='4s'} \
+             --set=faults.2={kind='crash',nodes='m0',at='24s'}",
+            "m0 has been down since 24.000 s",
+            "m1 has been down",
+        ),
     ];
     check("why-crash", &rows);
 }

@@ -18,7 +18,7 @@ use hbsim_sim::events::{
     RecordedEvents, Silence, TimedEvent,
 };
 use hbsim_sim::model::{DegradedLinks, FaultEffect, NodeId, Opinion, Partitions, TopologyConfig};
-use hbsim_sim::results::{Cause, CrashRecord};
+use hbsim_sim::results::{Cause, CrashOutcome, CrashRecord};
 use hbsim_sim::scenario::Scenario;
 
 use super::{Incident, IncidentKind, window};
@@ -29,7 +29,10 @@ pub(super) fn event_filter(incident: &Incident<'_>) -> EventFilter {
     let cluster = incident.scenario.cluster();
     let subject = incident.subject();
     let indirect_observer = indirect_observer(incident);
+    let TimeRange { from, until } = window::of_text(incident);
+    let end_of_messages = until.max(window::of_diagram(incident).until);
     let selects = move |event: &Event| match event {
+        Event::Message { message, .. } if message.sent > end_of_messages => false,
         Event::Message { message, step, .. } => {
             let is_between_monitors =
                 !cluster.is_member(message.from) && !cluster.is_member(message.to);
@@ -41,9 +44,35 @@ pub(super) fn event_filter(incident: &Incident<'_>) -> EventFilter {
         _ => event.subject().is_none_or(|node| node == subject),
     };
 
-    let TimeRange { from, until } = window::of_text(incident);
-    let until = until.max(window::of_diagram(incident).until);
+    let until = end_of_messages.max(time_to_count_observers(incident));
     EventFilter { from, until, max_events: usize::MAX, selects: Arc::new(selects) }
+}
+
+/// When it matters which other nodes are down. An unobserved crash lacks observers for most of its
+/// time, so its middle shows which ones, even if the listed events end long before.
+fn time_to_count_observers(incident: &Incident<'_>) -> Time {
+    if let IncidentKind::Crash(crash) = incident.kind
+        && crash.outcome(incident.scenario.time_to_detect()) == CrashOutcome::Unobserved
+    {
+        return crash.at + crash.length(incident.outcome.end).fraction(0.5);
+    }
+    window::of_text(incident).until
+}
+
+/// The other nodes that are down at [`time_to_count_observers`], and since when.
+fn other_nodes_down(incident: &Incident<'_>, log: &RecordedEvents) -> Vec<(NodeId, Time)> {
+    let time = time_to_count_observers(incident);
+    let mut down = Vec::new();
+    for period in log.periods(Time::NEVER) {
+        if let Event::FaultStarted(ActiveFault { node: Some(node), effect, .. }) = &period.event
+            && effect.ends_process()
+            && *node != incident.subject()
+            && (period.from..period.until).contains(&time)
+        {
+            down.push((*node, period.from));
+        }
+    }
+    down
 }
 
 /// The observer of a wrong opinion, if it has missed heartbeats that other nodes pass on. Then even
@@ -65,7 +94,7 @@ pub(super) struct IncidentContext<'a> {
     /// How long faults, opinions and so on lasted; until [`Time::NEVER`] if their end is not
     /// recorded.
     pub periods: Vec<Period>,
-    /// The other nodes that were down when the events end, and since when.
+    /// See [`other_nodes_down`].
     pub down: Vec<(NodeId, Time)>,
     /// When the observer suspected the subject before it declared it dead.
     pub suspected: Option<Time>,
@@ -76,6 +105,7 @@ pub(super) struct IncidentContext<'a> {
 impl<'a> IncidentContext<'a> {
     pub(super) fn new(incident: &Incident<'a>, mut log: RecordedEvents) -> Self {
         let scenario = incident.scenario;
+        let down = other_nodes_down(incident, &log);
         let end = window::of_text(incident).until;
         log.events.retain(|logged| logged.at <= end);
 
@@ -111,15 +141,6 @@ impl<'a> IncidentContext<'a> {
         };
         let events = log.all().filter(|logged| is_relevant(&logged.event)).cloned().collect();
         let mut periods = log.periods(Time::NEVER);
-        let mut down = Vec::new();
-        for period in periods.iter().filter(|period| period.until >= end) {
-            if let Event::FaultStarted(ActiveFault { node: Some(node), effect, .. }) = &period.event
-                && effect.ends_process()
-                && *node != subject
-            {
-                down.push((*node, period.from));
-            }
-        }
         periods.retain(|period| is_relevant(&period.event));
         let mut context = IncidentContext {
             scenario,

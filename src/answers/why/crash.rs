@@ -438,7 +438,7 @@ fn undetected_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> String
         }
         CrashOutcome::Unobserved => {
             let cause = lost_deciders_text(context)
-                .or_else(|| crashed_observer_text(crash, context))
+                .or_else(|| crashed_observer_text(context))
                 .unwrap_or_default();
             return format!("It is not detected, because {NOBODY_CAN_DECIDE}.{cause}");
         }
@@ -508,15 +508,9 @@ fn lost_deciders_text(context: &IncidentContext<'_>) -> Option<String> {
     Some(format!(" The quorum of {quorum} is lost: {crashes}."))
 }
 
-/// Says when the observer crashed, and what would help. `None` if it did not crash, or was back
-/// before the subject crashed.
-fn crashed_observer_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> Option<String> {
-    let observer = context.observer?;
-    let down = context.last_fault(observer, Time::NEVER, FaultEffect::ends_process)?;
-    if down.until <= crash.at {
-        return None;
-    }
-
+/// Says when the observer crashed, and what would help. `None` if it is not down.
+fn crashed_observer_text(context: &IncidentContext<'_>) -> Option<String> {
+    let &(observer, since) = context.down.iter().find(|(node, _)| context.is_observer(*node))?;
     let remedy = match context.scenario.cluster().role(observer) {
         NodeRole::Coordinator => {
             "A standby would help. If a whole region crashes, only topology.silent_region = \
@@ -528,5 +522,5 @@ fn crashed_observer_text(crash: &CrashRecord, context: &IncidentContext<'_>) -> 
         _ => "No other observer took its place.",
     };
     let name = context.name(observer);
-    Some(format!(" Its observer {name} crashed at {}. {remedy}", format_time(down.from)))
+    Some(format!(" Its observer {name} crashed at {}. {remedy}", format_time(since)))
 }
