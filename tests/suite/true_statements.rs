@@ -227,6 +227,27 @@ fn why_blames_what_has_delayed_or_prevented_a_detection() {
 }
 
 #[test]
+fn why_names_the_faults_and_the_observer_behind_a_wrong_opinion() {
+    let rows = [
+        (
+            "why b.toml --wrong-opinion=1 --nodes=1 \
+             --set=faults=[{kind='pause',nodes='n0',at='29s',for='0.01s'}] \
+             --set=faults.1={kind='pause',nodes='m0',at='31s',for='10s'}",
+            "n0 worked normally",
+            "",
+        ),
+        (
+            "why b.toml --wrong-opinion=1 --set=heartbeats_by=application \
+             --set=faults=[{kind='pause',nodes='n1',at='20s',for='10s'}] \
+             --set=faults.1={kind='pause',nodes='n1',at='22s',for='1s',scope='application'}",
+            "it was paused for 10 s",
+            "stalled",
+        ),
+    ];
+    check("why-opinion", &rows);
+}
+
+#[test]
 fn charts_say_what_they_draw() {
     let rows = [
         (

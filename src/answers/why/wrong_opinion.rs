@@ -335,11 +335,13 @@ impl Investigation<'_> {
         }
 
         let process = context.scenario.topology_properties().process;
+        let is_longest =
+            self.longest_pause(context.subject).is_some_and(|pause| std::ptr::eq(pause, stall));
         let effect = match process.stall_limit {
             Some(limit) if stall.from + limit <= start => {
                 format!("So the node left after {limit}.")
             }
-            _ if process.needs_application() => "It also sends the messages.".to_owned(),
+            _ if is_longest => "It also sends the messages.".to_owned(),
             _ => return None,
         };
         let duration = duration_text(Some(stall));
@@ -377,7 +379,8 @@ impl Investigation<'_> {
             waiting => format!(", when {} arrived", count_text(waiting, "message")),
         };
         let own_pause = self.longest_pause(opinion.pair.subject);
-        let state = if own_pause.is_some() { "was paused, too" } else { "worked normally" };
+        let was_paused = own_pause.is_some_and(|pause| pause.until > self.last_heartbeat_sent);
+        let state = if was_paused { "was paused, too" } else { "worked normally" };
         let details = format!("{summary}{duration}{waiting}. {subject} {state}.");
         Diagnosis { summary, details }
     }
