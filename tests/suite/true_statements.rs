@@ -243,6 +243,13 @@ fn why_names_the_faults_and_the_observer_behind_a_wrong_opinion() {
             "it was paused for 10 s",
             "stalled",
         ),
+        (
+            "why b.toml --wrong-opinion=1 \
+             --set=faults=[{kind='partition',isolate='n1',at='20s',for='2s'}] \
+             --set=faults.1={kind='partition',isolate='n1',at='22s',for='20s'}",
+            "Several partitions blocked 3 heartbeats",
+            "",
+        ),
     ];
     check("why-opinion", &rows);
 }

@@ -272,7 +272,7 @@ impl<'a> IncidentContext<'a> {
         is_paused && fault.node == Some(node)
     }
 
-    fn faults_until(
+    pub(super) fn faults_until(
         &self,
         time: Time,
         is_wanted: impl Fn(&ActiveFault) -> bool,

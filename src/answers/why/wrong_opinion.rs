@@ -21,7 +21,7 @@
 use std::collections::BTreeSet;
 
 use hbsim_base::units::Time;
-use hbsim_sim::events::{Event, MessageInfo, MessageStep, Period};
+use hbsim_sim::events::{ActiveFault, Event, MessageInfo, MessageStep, Period};
 use hbsim_sim::model::{Authority, Capacity, FaultEffect, NodeId, NodeRole, Opinion};
 use hbsim_sim::results::{Cause, WrongOpinion, WrongOpinionEnd};
 
@@ -303,16 +303,20 @@ impl Investigation<'_> {
 
     fn partition_details(&self) -> String {
         let Self { context, opinion, observer, subject, .. } = self;
-        let partition = context.longest_fault(self.last_heartbeat_sent..opinion.start, |fault| {
-            matches!(fault.effect, FaultEffect::Partition(_))
-        });
+        let is_partition = |fault: &ActiveFault| matches!(fault.effect, FaultEffect::Partition(_));
+        let partition =
+            context.longest_fault(self.last_heartbeat_sent..opinion.start, is_partition);
         let duration = duration_text(partition);
+        let during_silence = context
+            .faults_until(opinion.start, is_partition)
+            .filter(|period| period.until > self.last_heartbeat_sent);
+        let blockers = if during_silence.count() > 1 { "Several partitions" } else { "It" };
         let blocked =
             self.messages_with(&[MessageStep::Blocked, MessageStep::AttemptBlocked], Time::ZERO);
         let count = count_text(opinion.missing.blocked, &common_kind(&blocked));
         format!(
-            "A partition separated {observer} and {subject}{duration}. It blocked {count} before \
-             the timeout expired."
+            "A partition separated {observer} and {subject}{duration}. {blockers} blocked {count} \
+             before the timeout expired."
         )
     }
 
