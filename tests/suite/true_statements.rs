@@ -250,6 +250,20 @@ fn why_names_the_faults_and_the_observer_behind_a_wrong_opinion() {
             "Several partitions blocked 3 heartbeats",
             "",
         ),
+        (
+            "why b.toml --wrong-opinion=1 \
+             --set=faults=[{kind='partition',isolate='n1',at='20s',for='20s'}] \
+             --set=faults.1={kind='hang',nodes='n1',at='30s'}",
+            "Then n1 began to hang",
+            "",
+        ),
+        (
+            "why b.toml --wrong-opinion=1 \
+             --set=faults=[{kind='partition',isolate='n1',at='20s',for='20s'}] \
+             --set=faults.1={kind='leave',nodes='n1',at='30s'}",
+            "Then n1 left as planned",
+            "",
+        ),
     ];
     check("why-opinion", &rows);
 }

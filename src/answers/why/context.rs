@@ -230,6 +230,12 @@ impl<'a> IncidentContext<'a> {
         hang.is_some_and(|hang| time <= hang.until)
     }
 
+    /// Whether the subject begins a planned leave at this time.
+    pub(super) fn subject_leaves(&self, time: Time) -> bool {
+        let is_leave = |effect: &FaultEffect| matches!(effect, FaultEffect::Leave { .. });
+        self.last_fault(self.subject, time, is_leave).is_some_and(|leave| leave.from == time)
+    }
+
     /// Whether an action kills the subject at this time.
     pub(super) fn subject_is_killed(&self, time: Time) -> bool {
         self.last_fault(self.subject, time, FaultEffect::ends_process).is_some_and(|crash| {

@@ -92,6 +92,12 @@ pub(super) fn explain_wrong_opinion(
         WrongOpinionEnd::SubjectCrashed if context.subject_is_killed(end) => {
             format!("Then an action killed {subject}.")
         }
+        WrongOpinionEnd::SubjectCrashed if context.subject_hangs(end) => {
+            format!("Then {subject} began to hang.")
+        }
+        WrongOpinionEnd::SubjectCrashed if context.subject_leaves(end) => {
+            format!("Then {subject} left as planned.")
+        }
         WrongOpinionEnd::SubjectCrashed => format!("Then {subject} really crashed."),
         WrongOpinionEnd::ObserverCrashed => format!("Then {observer} itself crashed."),
         WrongOpinionEnd::RunEnded => "Then the run ended.".to_owned(),
