@@ -97,8 +97,9 @@ impl<'a> Incident<'a> {
         context::event_filter(self)
     }
 
-    /// The wrong opinion from which a relayed one comes, and its number: the last earlier one that
-    /// was not relayed itself. `None` if the incident is no relayed opinion.
+    /// The wrong opinion from which a relayed one comes, and its number. Of the earlier ones that were
+    /// not relayed themselves, it is the first that still lasts, or else the last. `None` if the
+    /// incident is no relayed opinion.
     fn original_opinion(&self) -> Option<(usize, &'a WrongOpinion)> {
         let IncidentKind::WrongOpinion(wrong_opinion) = self.kind else { return None };
         if wrong_opinion.cause != Cause::ReportedByOther {
@@ -110,7 +111,10 @@ impl<'a> Incident<'a> {
                 && other.cause != Cause::ReportedByOther
                 && other.start <= wrong_opinion.start
         });
-        originals.max_by_key(|(_, other)| other.start)
+        let lasting = originals.clone().filter(|(_, other)| other.end >= wrong_opinion.start);
+        lasting
+            .min_by_key(|(_, other)| other.start)
+            .or_else(|| originals.max_by_key(|(_, other)| other.start))
     }
 
     /// Whether the wrong opinion did not happen in another run with this outcome. For a crash,

@@ -264,6 +264,12 @@ fn why_names_the_faults_and_the_observer_behind_a_wrong_opinion() {
             "Then n1 left as planned",
             "",
         ),
+        (
+            "why b.toml --wrong-opinion=1 --nodes=16 --set=topology=swim \
+             --set=faults=[{kind='pause',nodes='n1',at='20s',for='40s'}]",
+            "first wrong opinion was that of n11",
+            "",
+        ),
     ];
     check("why-opinion", &rows);
 }
