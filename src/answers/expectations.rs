@@ -239,7 +239,7 @@ fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
          or set an expectation for false_positives_per_run"
     } else if is_detection_time(metric)
         && summary.estimates.total(Metric::AlreadyDead) > 0.0
-        && summary.estimates.total(Metric::Detected) == 0.0
+        && summary.estimates.total(Metric::AlreadyDead) == summary.estimates.total(Metric::Crashes)
     {
         "there is nothing to measure, because each node was marked down before it crashed"
     } else if is_detection_time(metric) && summary.estimates.total(Metric::Pending) > 0.0 {

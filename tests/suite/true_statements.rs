@@ -68,6 +68,14 @@ fn goals_are_graded_by_what_they_ask() {
             "longer duration",
             "each node was back",
         ),
+        (
+            "run b.toml --set=expect=[{metric='detection_s_mean',below='20s'}] \
+             --set=faults=[{kind='partition',isolate='n1',at='10s',for='20s'}] \
+             --set=faults.1={kind='crash',nodes='n1',at='20s',for='10s'} \
+             --set=faults.2={kind='crash',nodes='n2',at='119s'}",
+            "longer duration",
+            "was still trusted",
+        ),
     ];
     check("goals", &rows);
 }

@@ -62,10 +62,10 @@ fn detection_fact(report: &RunReport<'_>) -> String {
     let Some(mean) = report.summary.estimate(Metric::DetectionMean) else {
         let reason = if report.total(Metric::Unnoticed) > 0.0 {
             "none, because no crash was noticed"
+        } else if report.total(Metric::Crashes) > report.total(Metric::AlreadyDead) {
+            "unknown, because each run ends before a detection"
         } else if report.total(Metric::AlreadyDead) > 0.0 {
             "none, because no node that crashed was still trusted"
-        } else if report.total(Metric::Crashes) > 0.0 {
-            "unknown, because each run ends before a detection"
         } else {
             "no crash to detect"
         };
