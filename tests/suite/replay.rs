@@ -237,3 +237,10 @@ fn the_wait_in_a_backlog_grows_with_the_excess_of_requests() {
         "{first} s, then {last} s"
     );
 }
+
+#[test]
+fn a_long_failure_that_is_missed_is_not_also_too_short_to_notice() {
+    let hang = "[{kind='hang',nodes='n1',at='70s',for='1m'}]";
+    let (report, _) = replay(built_in("first").set("duration", "3m").set("faults", hang));
+    assert_eq!(report.answer, "1 crash not detected, no false positives.");
+}

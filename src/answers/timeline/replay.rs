@@ -19,7 +19,7 @@ use hbsim_report::Report;
 use hbsim_report::chart::{ConditionPeriod, OpinionPeriod};
 use hbsim_sim::events::{Event, EventFilter, RecordedEvents, TimedEvent};
 use hbsim_sim::model::{NodeId, NodeRole, Opinion, Pair, Routing, Watches};
-use hbsim_sim::results::{History, Load, Metric, RunRecord};
+use hbsim_sim::results::{DetectedBy, History, Load, Metric, RunRecord};
 use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 
@@ -203,8 +203,12 @@ impl<'a> Replay<'a> {
             recording.add(event, scenario);
         }
 
-        Report { title: scenario.name.clone(), answer: results_text(&summary), ..Report::default() }
-            .with_object(&recording)
+        Report {
+            title: scenario.name.clone(),
+            answer: results_text(&summary, &self.record),
+            ..Report::default()
+        }
+        .with_object(&recording)
     }
 
     fn nodes(
@@ -374,7 +378,7 @@ fn around_first_incident(
 }
 
 /// The results of one run: `Detection after 1.9 s, 3 false positives.`
-fn results_text(Summary { estimates, .. }: &Summary) -> String {
+fn results_text(Summary { estimates, .. }: &Summary, record: &RunRecord) -> String {
     let count = |metric, noun: &str| {
         let total = estimates.total(metric);
         (total > 0.0).then(|| counted(total.round(), noun))
@@ -388,11 +392,12 @@ fn results_text(Summary { estimates, .. }: &Summary) -> String {
     // The time until all observers know is only named if it reads differently.
     let by_all = time_text(Metric::DetectionAllMean);
     let by_all = by_all.filter(|by_all| Some(by_all) != detection.as_ref());
+    let too_short = DetectedBy::Authority.too_short(std::slice::from_ref(record)).len() as f64;
     let parts = [
         detection.map(|time| format!("detection after {time}{average}")),
         by_all.map(|time| format!("by all observers after {time}")),
         count(Metric::Undetected, "crash").map(|crashes| format!("{crashes} not detected")),
-        count(Metric::Unnoticed, "crash").map(|crashes| format!("{crashes} too short to notice")),
+        (too_short > 0.0).then(|| format!("{} too short to notice", counted(too_short, "crash"))),
         count(Metric::FalsePositives, "false positive").or(Some("no false positives".to_owned())),
         time_text(Metric::SplitBrain).map(|time| format!("split brain for {time}")),
         time_text(Metric::TwoLeaders).map(|time| format!("two leaders for {time}")),
