@@ -76,6 +76,14 @@ fn goals_are_graded_by_what_they_ask() {
             "longer duration",
             "was still trusted",
         ),
+        (
+            "run b.toml --set=monitors=2 --set=expect=[{metric='detection_all_s_mean',below='4s'}] \
+             --set=faults=[{kind='crash',nodes='n1',at='20s',for='10s'}] \
+             --set=faults.1={kind='crash',nodes='n2',at='60s',for='5.5s'} \
+             --set=faults.2={kind='pause',nodes='m1',at='59s',for='10s',on_resume='messages'}",
+            "✗ detection_all_s_mean",
+            "",
+        ),
     ];
     check("goals", &rows);
 }
@@ -112,6 +120,13 @@ fn sentences_agree_with_the_runs() {
         ("run b.toml --replications=1 --set=loss=0.3", "in 1 run", "in every run"),
         ("help window", "default 1000 for kind bertier", "chen and bertier"),
         ("sweep b.toml --sweep=timeout=20s --dry-run", "1 cell in 1 group", "1 groups"),
+        (
+            "sweep b.toml --format=csv --nodes=4 --replications=1 --set=duration=20s \
+             --set=topology=peers --set=observers=all --sweep=quorum=3,1 --sweep=seed=1..201 \
+             --set=faults=[{kind='partition',isolate='n0..n1',at='5s',for='10s'}]",
+            "split_brain_s",
+            "",
+        ),
     ];
     check("sentences", &rows);
 }
@@ -278,6 +293,11 @@ fn why_names_the_faults_and_the_observer_behind_a_wrong_opinion() {
             "first wrong opinion was that of n11",
             "",
         ),
+        (
+            "why etcd-raft --set=election-timeout=50000",
+            "had not been heard since it came back",
+            "only just",
+        ),
     ];
     check("why-opinion", &rows);
 }
@@ -326,6 +346,25 @@ fn charts_say_what_they_draw() {
             ">10m<",
             "1…",
         ),
+        (
+            "sweep paused-lease-holder --report=c.svg --replications=1 \
+             --sweep=faults.0.for=20s,30s,40s --sweep=clients.fencing_tokens=true,false",
+            "Conflicting writes per run",
+            "",
+        ),
+        (
+            "sweep paused-lease-holder --report=c.svg --replications=1 \
+             --sweep=faults.0.for=20s,30s,40s --set=clients.fencing_tokens=false",
+            "Time with two leaders",
+            "",
+        ),
+        (
+            "run b.toml --report=c.svg --chart=timeline --set=startup=10s \
+             --set=heartbeats_by=application \
+             --set=faults=[{kind='crash',nodes='n1',at='20s',for='0.1s'}]",
+            "away or starting",
+            "away as planned",
+        ),
     ];
     check("charts", &rows);
 }
@@ -356,4 +395,14 @@ fn a_stored_sweep_keeps_its_name() {
     fs::write(folder.join("s.toml"), sweep).expect("it can be written");
     let first = hbsim_in(&folder, "sweep s.toml --out=out --format=csv");
     assert_eq!(hbsim_in(&folder, "sweep out/scenario.toml --format=csv").stdout, first.stdout);
+}
+
+#[test]
+fn a_comparison_does_not_count_the_crash_of_a_node_that_is_marked_down_as_missed() {
+    let folder = folder_with_scenario("already-down");
+    let with_probation = format!("{SCENARIO}verdict.probation = '30s'");
+    fs::write(folder.join("p.toml"), with_probation).expect("it can be written");
+    let crashes = "--set=faults=[{kind='crash',nodes='n1',at='1s',every='10s',for='6s'}]";
+    let answer = hbsim_in(&folder, &format!("compare b.toml p.toml {crashes}")).stdout;
+    assert!(!answer.contains("% of the crashes"), "{answer}");
 }

@@ -194,3 +194,17 @@ fn filtered_log_has_the_same_opinions() {
     assert!(all.len() > 10, "{all:?}");
     assert_eq!(opinions(Arc::new(|event| event.subject() == Some(NodeId(1)))), all);
 }
+
+#[test]
+fn a_later_partition_does_not_change_the_sides_of_the_first() {
+    let faults = "[[faults]]\nkind = 'partition'\nisolate = 'n0'\nat = '10s'\nfor = '20s'\n\
+                  [[faults]]\nkind = 'partition'\nisolate = 'n1'\nat = '32s'\nfor = '20s'\n";
+    let scenario = scenario(&central(4, faults));
+    let timeline = crate::commands::timeline(&scenario, &[], &RunControl::default())
+        .expect("it is repeatable")
+        .expect("a timeline");
+    let chart = timeline.first_partition_chart().expect("a chart");
+    let Drawing::Lanes { lanes, .. } = chart.drawing else { panic!("the chart has no lanes") };
+    assert_eq!(lane(&lanes, "n0").group, "the side that is cut off");
+    assert_eq!(lane(&lanes, "n1").group, "the main side");
+}
