@@ -44,6 +44,15 @@ pub(crate) fn hbsim_ok(arguments: &[&str]) -> ProgramOutput {
     output
 }
 
+/// The same for a test that only needs the results. A changed exercise has them, but exits with 1.
+pub(crate) fn hbsim_for_results(arguments: &[&str]) -> ProgramOutput {
+    let output = hbsim(arguments);
+    let text = format!("{}{}", output.stdout, output.stderr);
+    let expected = i32::from(text.contains("does not solve the exercise"));
+    assert_eq!(output.code, Some(expected), "{arguments:?}\n{text}");
+    output
+}
+
 /// Runs `hbsim` with `text` on standard input.
 pub(crate) fn hbsim_with_input(text: &str, arguments: &[&str]) -> ProgramOutput {
     let mut command = command(arguments);

@@ -8,14 +8,14 @@ use hbsim_sim::scenario::Scenario;
 use hbsim_sim::single_run::run_alone;
 
 use crate::csv_table::CsvTable;
-use crate::program::hbsim_ok;
+use crate::program::{hbsim_for_results, hbsim_ok};
 
 /// The values of some columns for a built-in scenario with changes.
 fn measure<const N: usize>(scenario: &str, sets: &[&str], columns: [&str; N]) -> [f64; N] {
     let mut arguments =
         vec!["run", scenario, "--format", "csv", "--replications", "4", "--quiet", "--all-columns"];
     arguments.extend(sets.iter().flat_map(|set| ["--set", set]));
-    let table = CsvTable::parse(&hbsim_ok(&arguments).stdout);
+    let table = CsvTable::parse(&hbsim_for_results(&arguments).stdout);
     columns.map(|column| table.first().number(column).expect("a number"))
 }
 

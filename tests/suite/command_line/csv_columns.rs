@@ -3,14 +3,14 @@
 use std::fs;
 
 use crate::csv_table::{CsvTable, Row};
-use crate::program::{hbsim, hbsim_ok, scratch, utf8};
+use crate::program::{hbsim, hbsim_for_results, hbsim_ok, scratch, utf8};
 
 const SMALL: [&str; 4] = ["--nodes", "50", "--replications", "2"];
 
 /// The table that a command prints. Its arguments are separated by spaces.
 fn table(command: &str) -> CsvTable {
     let arguments: Vec<&str> = command.split(' ').chain(SMALL).chain(["--format", "csv"]).collect();
-    CsvTable::parse(&hbsim_ok(&arguments).stdout)
+    CsvTable::parse(&hbsim_for_results(&arguments).stdout)
 }
 
 const CORE_COLUMNS: &str = "scenario,topology,nodes,interval_s,timeout_s,seed,replications,\
@@ -73,7 +73,7 @@ fn means_of_runs_and_of_detections_equal_the_summary() {
         ("sweep first --sweep topology=pull,gossip --sweep loss=0,0.2", &["topology_kind", "loss"]),
     ] {
         let out = scratch("csv-means").join("out");
-        hbsim_ok(&Vec::from_iter(command.split(' ').chain(SMALL).chain([
+        hbsim_for_results(&Vec::from_iter(command.split(' ').chain(SMALL).chain([
             "--detections",
             "--out",
             utf8(&out),

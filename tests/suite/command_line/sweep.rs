@@ -3,10 +3,10 @@
 use hbsim::built_in;
 
 use crate::csv_table::CsvTable;
-use crate::program::hbsim_ok;
+use crate::program::hbsim_for_results;
 
 fn answer(command: &str) -> String {
-    hbsim_ok(&Vec::from_iter(command.split_whitespace())).stdout
+    hbsim_for_results(&Vec::from_iter(command.split_whitespace())).stdout
 }
 
 #[test]
