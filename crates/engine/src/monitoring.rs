@@ -240,13 +240,9 @@ impl<D: Detector> FailureDetector<D> {
         }
 
         let counts_from = self.observers.counts_from(pair.observer, sent, now);
-        let arrival = HeartbeatArrival {
-            sent: self.observers.facts.clocks.local_time(pair.subject, sent),
-            arrived: now,
-            counts_from,
-            exchange_started,
-        };
-        let arrival = self.observers.local_arrival(pair.observer, arrival);
+        let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
+        let pace_setter = if self.observers.send_probes { pair.observer } else { pair.subject };
+        let arrival = self.observers.local_arrival(pair.observer, pace_setter, arrival);
         if !self.record_heartbeat(pair, slot, channel, sent, arrival) {
             return None;
         }

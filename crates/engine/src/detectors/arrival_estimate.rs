@@ -30,7 +30,7 @@ pub struct ArrivalEstimate {
 }
 
 /// Each timestamp corrects the schedule of the sender by this fraction (one eighth) of the
-/// difference. Then neither jitter nor a fixed delay makes the count of heartbeats wrong.
+/// difference. Then neither jitter nor a drifting clock makes the count of heartbeats wrong.
 const SCHEDULE_SMOOTHING: i64 = 8;
 
 impl ArrivalEstimate {
@@ -55,14 +55,11 @@ impl ArrivalEstimate {
     pub(super) fn heartbeat_received(
         &mut self,
         arrival: HeartbeatArrival,
-        is_probed: bool,
         interval: Span,
         max_values: u32,
     ) -> Option<f64> {
         self.last_arrival = arrival.counts_from;
-        // A reply has the number of its probe, however late it is sent.
-        let sent =
-            nanos_since_start(if is_probed { arrival.exchange_started } else { arrival.sent });
+        let sent = nanos_since_start(arrival.sent);
         if self.has_no_heartbeat() {
             self.first_arrival = arrival.counts_from;
             self.newest_send_due = sent;
@@ -140,7 +137,6 @@ mod tests {
             let arrived = at(*arrived);
             expected.heartbeat_received(
                 HeartbeatArrival { sent, arrived, counts_from: arrived, exchange_started: sent },
-                false,
                 SECOND,
                 max_values,
             );
@@ -188,7 +184,6 @@ mod tests {
                 );
             expected.heartbeat_received(
                 HeartbeatArrival { sent, arrived: sent, counts_from: sent, exchange_started: sent },
-                false,
                 SECOND,
                 20,
             );

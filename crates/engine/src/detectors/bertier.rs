@@ -37,8 +37,6 @@ hbsim_base::table! {
         window: u32 = default(1000).between(1, Window::MAX_VALUES),
         #[serde(skip)]
         interval: Span => heartbeats.interval,
-        #[serde(skip)]
-        is_probed: bool => heartbeats.probe_timeout.is_some(),
     }
 }
 
@@ -68,12 +66,8 @@ impl Detector for Bertier {
     }
 
     fn heartbeat_received(&self, history: &mut History, arrival: HeartbeatArrival) {
-        let Some(error) = history.estimate.heartbeat_received(
-            arrival,
-            self.is_probed,
-            self.interval,
-            self.window,
-        ) else {
+        let Some(error) = history.estimate.heartbeat_received(arrival, self.interval, self.window)
+        else {
             return; // Nothing was expected of the first heartbeat.
         };
         let difference = error - history.mean_error;
@@ -120,7 +114,7 @@ mod tests {
     use crate::protocol::rng::{Random, RandomPurpose, RandomStreams};
 
     fn bertier(interval: u64, window: u32, phi: f64) -> Bertier {
-        Bertier { phi, window, interval: Span::from_secs(interval), is_probed: false }
+        Bertier { phi, window, interval: Span::from_secs(interval) }
     }
 
     fn at(seconds: f64) -> Time {

@@ -28,8 +28,6 @@ hbsim_base::table! {
         window: u32 = default(100).between(1, Window::MAX_VALUES),
         #[serde(skip)]
         interval: Span => heartbeats.interval,
-        #[serde(skip)]
-        is_probed: bool => heartbeats.probe_timeout.is_some(),
     }
 }
 
@@ -41,7 +39,7 @@ impl Detector for Chen {
     }
 
     fn heartbeat_received(&self, history: &mut ArrivalEstimate, arrival: HeartbeatArrival) {
-        history.heartbeat_received(arrival, self.is_probed, self.interval, self.window);
+        history.heartbeat_received(arrival, self.interval, self.window);
     }
 
     fn resets_after_restart(&self) -> bool {

@@ -54,6 +54,8 @@ pub(crate) struct Observers<D: Detector> {
     /// Whether all clocks are exact, and a heartbeat at the deadline is in time. This is stored,
     /// because each heartbeat needs it.
     pub(super) has_plain_deadlines: bool,
+    /// Whether heartbeats are replies to the observers.
+    pub(super) send_probes: bool,
     pub pause_guards: PauseGuards,
     pub rejoins: Rejoins,
     /// The deaths that wait for the rate limit, by observer. Empty if there is no limit.
@@ -102,6 +104,7 @@ impl<D: Detector> Observers<D> {
             facts,
             time_to_spread: properties.time_to_spread(cluster),
             notifications: Vec::new(),
+            send_probes: properties.heartbeats.are_replies,
             notifies_observers: properties.reacts_to_opinions,
             confirmation_jitter: random_streams.of(RandomPurpose::Confirmation),
             check_times: CheckTimes::new(policy.check, cluster.nodes(), random_streams),
@@ -159,11 +162,13 @@ impl<D: Detector> Observers<D> {
     }
 
     /// A heartbeat as this observer measures it. A detector calculates in the local time of its
-    /// observer, so one that learns also learns the drift.
+    /// observer, so one that learns also learns the drift. `sent` stands for the number of the
+    /// heartbeat, so it follows the clock of the node whose timer has caused it.
     #[inline(always)]
     pub(super) fn local_arrival(
         &self,
         observer: NodeIndex,
+        pace_setter: NodeIndex,
         arrival: HeartbeatArrival,
     ) -> HeartbeatArrival {
         if self.facts.clocks.are_exact() {
@@ -171,7 +176,7 @@ impl<D: Detector> Observers<D> {
         }
         let local = |time| self.facts.clocks.local_time(observer, time);
         HeartbeatArrival {
-            sent: arrival.sent,
+            sent: self.facts.clocks.local_time(pace_setter, arrival.sent),
             arrived: local(arrival.arrived),
             counts_from: local(arrival.counts_from),
             exchange_started: local(arrival.exchange_started),

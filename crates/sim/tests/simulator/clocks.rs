@@ -68,9 +68,15 @@ fn a_fast_clock_does_not_confuse_the_numbers_of_heartbeats() {
     const FAST_NODE: &str = "faults=[{kind='clock',nodes='n0',drift=80000,at='0s'}]";
     const FAST_MONITOR: &str = "faults=[{kind='clock',nodes='m0',drift=80000,at='0s'}]";
     const PULL: &str = "topology={kind='pull'}";
+    const ALL_FAST: &str = "faults=[{kind='clock',nodes='all',drift=80000,at='0s'}]";
     check_small_cluster(&[
         (&[CHEN, FAST_NODE], "false_positives", 0.0..=0.0),
         (&[CHEN, FAST_NODE, PULL], "false_positives", 0.0..=0.0),
+        (
+            &[CHEN, ALL_FAST, "topology={kind='gossip',fanout=1,exchange='push'}"],
+            "false_positives",
+            0.0..=0.0,
+        ),
         (&[CHEN, FAST_MONITOR, PULL], "false_positives", 0.0..=0.0),
     ]);
 }

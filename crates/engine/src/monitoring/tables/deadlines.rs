@@ -92,7 +92,8 @@ impl<D: Detector> Deadlines<D> {
             Deadlines::BySubject(rows) => &mut rows[observer],
         };
 
-        let arrival = observers.local_arrival(observer, arrival);
+        // Relayed heartbeats have lost the pace of their subject, so the observer counts the rounds.
+        let arrival = observers.local_arrival(observer, observer, arrival);
 
         // The first heartbeat of a subject's new process begins a new history. Otherwise, a
         // detector that learns would take the downtime for an interval between heartbeats.
