@@ -150,15 +150,15 @@ impl FaultConfig {
             || self.longest_replayed(ReplayKind::Loss).is_some()
     }
 
-    /// How many nodes it can affect at once so that only some requests of clients fail there.
-    pub fn partly_reachable_nodes(&self, cluster: Cluster) -> u32 {
+    /// The members at which it can make some requests of clients fail, but not all.
+    pub fn partly_reachable_nodes(&self, cluster: Cluster) -> Option<&Target> {
         match self {
-            FaultConfig::Degrade(Degrade { nodes: Some(nodes), channel: None, loss, .. })
+            FaultConfig::Degrade(Degrade { nodes, channel: None, loss, .. })
                 if *loss < 1.0 && self.can_hit_below(cluster.members, cluster) =>
             {
-                nodes.size(&cluster)
+                nodes.as_ref()
             }
-            _ => 0,
+            _ => None,
         }
     }
 

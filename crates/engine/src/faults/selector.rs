@@ -109,7 +109,8 @@ impl Target {
         matches!(self.selection, Selection::Random(_))
     }
 
-    pub(super) fn is_fixed_set(&self) -> bool {
+    /// Whether it names the same nodes each time.
+    pub fn is_fixed_set(&self) -> bool {
         matches!(self.selection, Selection::FixedSet(_))
     }
 
@@ -151,7 +152,7 @@ impl Target {
     }
 
     /// How many nodes are affected each time.
-    pub(super) fn size(&self, cluster: &Cluster) -> u32 {
+    pub fn size(&self, cluster: &Cluster) -> u32 {
         match &self.selection {
             Selection::FixedSet(ranges) => ranges.iter().map(|range| range.end - range.start).sum(),
             Selection::Random(count) => *count,

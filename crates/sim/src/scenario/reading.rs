@@ -231,10 +231,14 @@ fn check_breakers(scenario: &Scenario, table: &TableReader<'_>) {
         return;
     }
     let cluster = scenario.cluster();
-    let degraded = scenario.own_faults().iter().map(|fault| fault.partly_reachable_nodes(cluster));
-    if degraded.fold(0, u32::saturating_add).min(cluster.members) > 1 {
+    let mut targets = Vec::from_iter(
+        scenario.own_faults().iter().filter_map(|fault| fault.partly_reachable_nodes(cluster)),
+    );
+    targets.dedup_by(|one, other| one == other && one.is_fixed_set());
+    let are_several = targets.len() > 1 || targets.iter().any(|nodes| nodes.size(&cluster) > 1);
+    if are_several && cluster.members > 1 {
         let reason = "circuit breakers are only simulated with one degraded node";
-        let help = "keep one fault of the kind \"degrade\" for one node, or delete breaker";
+        let help = "degrade only one node, or delete breaker";
         table.report("clients.breaker", reason, help);
     }
 }

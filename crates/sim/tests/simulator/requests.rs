@@ -398,3 +398,10 @@ fn a_long_burst_also_loses_the_retransmissions_of_a_request() {
         (&[CLIENTS, BLIND, SHORT], "failed_requests", 0.12..=0.14),
     ]);
 }
+
+#[test]
+fn a_node_with_a_breaker_may_be_degraded_twice() {
+    const TWICE: &str = "faults=[{kind='degrade',nodes='n0',loss=0.9,at='20s',for='9s'},\
+        {kind='degrade',nodes='n0',loss=0.9,at='2m',for='9s'}]";
+    check_small_cluster(&[(&[CLIENTS, BLIND, BREAKER, TWICE], "failed_requests", 10.0..=20.0)]);
+}
