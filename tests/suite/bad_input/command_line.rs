@@ -16,7 +16,7 @@ fn an_error_in_an_argument_names_the_argument() {
         ("--set", "=3", "is not a path"),
         ("--set", "topology..interval=3s", "is not a path"),
         ("--set", "duration.minutes=3", "which is not a table"),
-        ("--set", "faults.7.at=1m", "there is no item `7`: the list has 1 items"),
+        ("--set", "faults.7.at=1m", "there is no item `7`: the list has 1 item,"),
         ("--set", "faults.first.at=1m", "counted from 0"),
         ("--set", "detector={ kind =", "is not a TOML value"),
         ("--set", "detector=3", "[detector] must be a table"),

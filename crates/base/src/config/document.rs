@@ -220,9 +220,9 @@ impl Document {
                     }
                     _ => {
                         return Err(format!(
-                            "there is no item `{}`: the list has {} items, counted from 0",
+                            "there is no item `{}`: the list has {}, counted from 0",
                             printable(step),
-                            items.len()
+                            crate::units::counted(items.len() as f64, "item")
                         ));
                     }
                 },
