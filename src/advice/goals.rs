@@ -223,7 +223,7 @@ pub struct SurvivalGoal {
     pub(crate) length: Span,
 }
 
-const FAULTS: [(&str, NodeFault); 6] = [
+const FAULTS: [(&str, NodeFault); 7] = [
     ("stall", NodeFault::Stall),
     ("pause", NodeFault::Pause),
     ("outage", NodeFault::Outage),
@@ -231,6 +231,8 @@ const FAULTS: [(&str, NodeFault); 6] = [
     ("start", NodeFault::Start),
     // The table has this word.
     ("delay", NodeFault::Slow),
+    // A scenario has this one.
+    ("partition", NodeFault::Outage),
 ];
 
 impl SurvivalGoal {
