@@ -48,7 +48,7 @@ pub struct Scenario {
 /// One combination of values in a [sweep](Scenario::sweep).
 #[derive(Debug)]
 pub struct SweepRow {
-    /// The value of each swept key, in their order. It is empty if the key does not apply here.
+    /// The value of each swept key, in their order. A key that does not apply here has `""`.
     pub values: Vec<String>,
     /// The results, or why this combination cannot be simulated.
     pub estimates: Result<Estimates, Error>,
@@ -119,11 +119,18 @@ impl Scenario {
     ///
     /// The values of a key are a list such as `1s,2s,5s`, or a range such as `1s..10s log 5`. The
     /// last key changes fastest. All rows get the same crashes and pauses.
+    ///
+    /// A misspelled key or value fails the whole sweep. Values that only contradict other settings
+    /// fail their row.
     pub fn sweep(&self, axes: &[(&str, &str)]) -> Result<Vec<SweepRow>, Error> {
         let axes = Vec::from_iter(axes.iter().map(|(key, values)| Assignment::new(key, values)));
         let mut document = self.document.clone();
         let sweep = Sweep::extract(&mut document, &axes, &[])?;
         let plan = Plan::of_sweep(document, self.files.clone(), sweep)?;
+        if plan.labels(0).len() < axes.len() {
+            return Err(Error::invalid("a key is swept twice")
+                .with_help("list all its values together, as in \"2s,5s\""));
+        }
         let mut journal = simulate(&plan, None)?;
 
         let mut rows = Vec::new();

@@ -28,10 +28,19 @@
 //! # Ok::<(), hbsim_sim::Error>(())
 //! ```
 //!
-//! [`Metric`] lists all that is measured, such as false positives and messages. Each [`Estimate`] has
-//! its 95 % confidence interval. The topologies are `centralized`, `pull`, `peers`, `pairs`, `gossip`,
-//! `swim`, `hierarchical`, `leader` and `lease`. `docs/reference/scenario.md` in the repository has
-//! all keys.
+//! Each [`Estimate`] has its 95 % confidence interval. These are the main [`Metric`]s:
+//!
+//! | metric | meaning |
+//! |---|---|
+//! | `DetectionMean`, `DetectionP99` | seconds from a crash to its verdict; a missed crash counts as infinite |
+//! | `DetectedMean` | the mean of only those crashes that were detected |
+//! | `FalsePositivesPerRun` | how often the cluster declares a live node dead |
+//! | `WrongOpinions` | how often a single observer believes that; like all plain counts, a sum over all runs |
+//! | `MessagesPerSecond` | the messages that all nodes send per second |
+//!
+//! The topologies are `centralized`, `pull`, `peers`, `pairs`, `gossip`, `swim`, `hierarchical`,
+//! `leader` and `lease`. [`Scenario::to_toml`] shows the keys of a scenario with their defaults, and
+//! `docs/reference/` in the repository explains all keys and metrics.
 //!
 //! # Change
 //!

@@ -24,6 +24,7 @@ fn the_detector_follows_another_interval() -> Result<(), Error> {
 #[test]
 fn values_need_only_be_valid_together() -> Result<(), Error> {
     assert!(read("1s")?.with("warmup", "500s").is_err());
+    assert!(read("1s")?.sweep(&[("interval", "2s"), ("topology.interval", "5s")]).is_err());
     assert!(read("1s")?.with_all(&[("warmup", "500s"), ("duration", "10m")]).is_ok());
     Ok(())
 }

@@ -11,8 +11,8 @@ use crate::protocol::{
     Context, ElectionRole, NodeId, Opinion, Random, RandomPurpose, SuspicionReason,
 };
 
-/// One process of a protocol of your own. `hbsim::Session::protocol` adds it
-/// to the topologies, and `docs/guides/rust-protocol.md` shows a complete program.
+/// One process of a protocol of your own. `Scenario::with_protocol` lets all nodes run it,
+/// and `docs/guides/rust-protocol.md` shows a complete program.
 ///
 /// A node must take time and random numbers from its [`Host`], and must not depend on the order of
 /// a `HashMap`. Otherwise runs cannot be repeated.
