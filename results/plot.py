@@ -63,7 +63,7 @@ def draw_columns() -> None:
         "messages per second": rows.messages_per_s,
         "kB per second": rows.bytes_per_s / 1000,
         "busiest node: messages per s": rows.busiest_node_messages_per_s,
-        "% missed if one node is lost": 100 * rows.undetected_share_without_worst_node,
+        "% missed without the key node": 100 * rows.undetected_share_without_worst_node,
     }
     figure, panels = pyplot.subplots(2, 3, figsize=(10, 4), sharey=True)
     for axes, (title, values) in zip(panels.flat, columns.items()):
@@ -115,7 +115,7 @@ def draw_overload(cells: pd.DataFrame) -> None:
         "works": (~cells.is_overloaded & cells.queue_wait_s_mean.notna(), "o", "#0072B2"),
         "overloaded": (cells.is_overloaded, "X", "#D55E00"),
         "too large for UDP": (cells.finding == "too large", "s", "#E69F00"),
-        "no overload simulated": (cells.queue_wait_s_mean.isna() & cells.finding.isna(), ".", "0.5"),
+        "messages take no time": (cells.queue_wait_s_mean.isna() & cells.finding.isna(), ".", "0.5"),
     }
     for name, (applies, marker, colour) in states.items():
         axes.scatter(cells.nodes[applies], cells.case[applies], label=name, marker=marker, color=colour, s=70, zorder=2)
@@ -157,19 +157,20 @@ def draw_data_centres() -> None:
 def draw_detectors() -> None:
     cells = pd.read_csv(RESULTS / "detectors/summary.csv")
     cells = cells.assign(detector=cells.detector_kind + (", " + cells.distribution).fillna(""))
-    times = cells[cells.case == "GC pauses"].set_index("detector").detection_s_mean.sort_values()
-    rates = cells.pivot(index="detector", columns="case", values="false_positives_per_run").loc[times.index]
+    order = cells[cells.case == "GC pauses"].sort_values("detection_s_mean").detector
 
-    figure, (detection, pauses, bursts) = pyplot.subplots(1, 3, figsize=(10, 3.6), sharey=True)
-    detection.bar_label(detection.barh(times.index, times, color="#0072B2"), fmt="%.1f s", padding=3)
-    detection.set(xlabel="mean detection time, with GC pauses", xlim=(0, 1.25 * times.max()))
-    for axes, case in [(pauses, "GC pauses"), (bursts, "bursts")]:
-        axes.bar_label(axes.barh(rates.index, rates[case], color="#D55E00"), fmt=rounded, padding=3)
-        axes.set(xlabel=f"false positives per run, with {case}", xscale="log", xlim=(0.01, 200_000))
-        axes.xaxis.set_major_formatter(PLAIN_NUMBER)
-    for axes in figure.axes:
+    figure, panels = pyplot.subplots(1, 4, figsize=(10.5, 3.8), sharey=True)
+    for (detection, mistakes), case in zip(panels.reshape(2, 2), ["GC pauses", "bursts"]):
+        rows = cells[cells.case == case].set_index("detector").loc[order]
+        detection.bar_label(detection.barh(order, rows.detection_s_mean, color="#0072B2"), fmt="%.1f s", padding=3)
+        detection.set(xlabel="mean detection time", xlim=(0, 1.35 * cells.detection_s_mean.max()))
+        detection.set_title(f"with {case}", fontsize="medium")
+        mistakes.bar_label(mistakes.barh(order, rows.false_positives_per_run, color="#D55E00"), fmt=rounded, padding=3)
+        mistakes.set(xlabel="false positives per run", xscale="log", xlim=(0.01, 900_000), xticks=[1, 100, 10_000])
+        mistakes.xaxis.set_major_formatter(PLAIN_NUMBER)
+    for axes in panels:
         axes.grid(False)
-    detection.invert_yaxis()
+    panels[0].invert_yaxis()
     headline(figure, "A detector only has far fewer false positives than a timeout if it waits longer")
     save(figure, "detectors/detectors.png")
 

@@ -103,7 +103,10 @@ fn the_readme_states_the_error_of_the_predictions() {
         format!("the median error was {median:.1} %"),
         format!("the median error of a detection time was {median:.1} %"),
         format!("leaves out {} nearly instant detections", instant.all),
-        format!("predicted {}, but for Ceph it said {worst_for_instant:.1} s", instant.agree),
+        format!(
+            "got {} of them right, but for Ceph it said {worst_for_instant:.1} s",
+            instant.agree
+        ),
         format!("{false_positives} predictions of how often a fault evicts a node"),
     ] {
         assert!(readme.contains(&claim), "README.md must say: {claim}");
