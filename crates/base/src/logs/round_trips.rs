@@ -190,7 +190,7 @@ impl PingLog {
             if has_reply && usual_wait >= SHORTEST_BREAK_SECONDS {
                 skipped += length.clamp(0.0, usual_wait);
             }
-            if has_reply && extra_time > longest_freeze {
+            if (has_reply || self.period.is_none()) && extra_time > longest_freeze {
                 skipped += extra_time;
                 was_stopped = true;
             } else if extra_time >= SHORTEST_BREAK_SECONDS {

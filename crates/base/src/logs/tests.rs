@@ -866,3 +866,11 @@ fn a_series_that_comes_back_after_a_restart_is_no_second_restart() {
     let series = [("gc=young le=1", "50 1 2 3"), ("gc=old le=1", "9 - - 1")];
     assert_eq!(pause_lengths(&labelled_series("a_seconds_bucket", &series)), [1.0; 4]);
 }
+
+#[test]
+fn the_turn_of_another_host_does_not_prolong_an_outage() {
+    let text = dated_command("a", 0, 20, 1..=17)
+        + &dated_command("b", 20, 300, 1..=300)
+        + &dated_command("a", 320, 20, 1..=20);
+    assert_eq!(longest_silence(&text), 4.0);
+}
