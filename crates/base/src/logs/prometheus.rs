@@ -268,10 +268,10 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
             let mut covered = last_time.replace(time).map_or(step, |last| time - last);
             let paused: f64 = pauses.iter().map(|pause| pause.length).sum();
 
-            // A pause can be the very reason why samples are missing, if it spans them all.
+            // A pause can be the very reason why samples are missing, if it spans most of them.
             // Otherwise nothing is known of that time, and a sum contains any number of pauses.
             let missing = missing_samples(covered, step);
-            if paused < (missing - 1.0) * step {
+            if missing > 1.0 && paused < missing * step / 2.0 {
                 skipped += missing;
                 covered = step;
                 if is_sum {

@@ -735,6 +735,7 @@ fn missing_samples_of_a_sum_neither_invent_a_long_pause_nor_hide_one() {
         ("0 1 2 - - - 22", &[1.0, 1.0], 60.0),
         ("90 91 92 - - - 4", &[1.0, 1.0], 60.0),
         ("0 1 2 - - - 55", &[1.0, 1.0, 53.0], 105.0),
+        ("0 1 2 - - - - 42", &[1.0, 1.0, 40.0], 120.0),
         ("0 1 2 - 14", &[1.0, 1.0, 12.0], 75.0),
     ] {
         let text = labelled_series("jvm_gc_pause_seconds_sum", &[("", values)]);
