@@ -46,6 +46,12 @@ pub(super) fn run(arguments: &RunArguments, session: &Session) -> Result<Status,
         return trace(file, scenario, &arguments.trace_options, &arguments.options, session);
     }
     let needs_one_scenario = arguments.traffic || arguments.options.output.chart.is_only_for_run();
+    if needs_one_scenario && scenario.has_only_cases() && scenario.has_goals() {
+        let reason = "--traffic and the charts of one run only take the first case, so the goals \
+            of the others would not be checked";
+        return Err(Error::invalid(reason)
+            .with_help("leave that option out, or remove the cases with --set 'sweep={}'"));
+    }
     let job = if scenario.has_only_cases() && !needs_one_scenario {
         Job::run_of_cases(scenario, session)?
     } else {

@@ -194,6 +194,7 @@ fn no_form_of_run_passes_what_a_plain_run_would_fail() {
         ("exercise.toml --set=expect=[]", 1, "expect must not change"),
         ("exercise.toml --set=timeout=9s", 1, "detector.timeout must not change"),
         ("sizes.toml lossy.toml", 2, "run it alone"),
+        ("sizes.toml --traffic --out=traffic", 2, "would not be checked"),
         ("impossible.toml", 1, "impossible"),
         ("sizes-exercise.toml", 1, "1 of 2 cases"),
         ("sizes-exercise.toml --set=interval=2s", 0, "2 of 2 cases"),
