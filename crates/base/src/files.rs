@@ -476,7 +476,12 @@ impl Partial {
         let earlier = self.path.with_extension(EARLIER);
         match fs::rename(&self.target, &earlier) {
             Ok(()) => {
-                fs::rename(&earlier, &self.target).map_err(|error| not_restored(&error, &earlier))
+                let Err(error) = fs::rename(&earlier, &self.target) else { return Ok(()) };
+                // The failure may have passed, and a mere check must not leave the results hidden.
+                match fs::rename(&earlier, &self.target) {
+                    Ok(()) => Err(error),
+                    Err(_) => Err(not_restored(&error, &earlier)),
+                }
             }
             Err(error) if matches!(error.kind(), ResourceBusy | CrossesDevices) => Err(refusal(
                 "it is mounted, so it cannot be replaced as a whole",
