@@ -15,6 +15,8 @@ mod notes;
 mod sentences;
 mod tables;
 
+use std::sync::Arc;
+
 use hbsim_base::statistics::{Bounds, Estimate};
 use hbsim_base::units::{Span, short_duration};
 use hbsim_report::{Block, DataTable, Presence, Report};
@@ -62,11 +64,7 @@ pub(crate) struct Alternative {
     topology: &'static str,
     /// The silence that its detector tolerates, unless the detector learns that.
     timeout: Option<Span>,
-    basis: Basis,
-    /// Its network and faults in words, with the lengths of the faults and without.
-    conditions: String,
-    conditions_without_lengths: String,
-    faults: Vec<String>,
+    world: Arc<World>,
     nodes: u32,
     duration: Span,
     /// The measured time of one run, added up over the nodes.
@@ -89,6 +87,16 @@ pub(crate) struct Alternative {
     estimates: Vec<(Metric, Estimate)>,
 }
 
+/// The circumstances of an alternative in words. Most rows of a large sweep have the same.
+#[derive(Debug, Default, PartialEq)]
+struct World {
+    basis: Basis,
+    /// Its network and faults, with the lengths of the faults and without.
+    conditions: String,
+    conditions_without_lengths: String,
+    faults: Vec<String>,
+}
+
 impl Alternative {
     pub(crate) fn new(labels: Vec<String>, scenario: &Scenario, summary: &Summary) -> Alternative {
         let mut estimates = Vec::new();
@@ -106,11 +114,13 @@ impl Alternative {
             why_no_result: None,
             topology: scenario.topology.kind(),
             timeout: scenario.timeout().shortest(),
-            basis: summary.basis.clone(),
             is_own: false,
-            conditions: conditions_text(scenario, FaultLengths::Shown),
-            conditions_without_lengths: conditions_text(scenario, FaultLengths::Hidden),
-            faults: fault_names(scenario, FaultLengths::Hidden),
+            world: Arc::new(World {
+                basis: summary.basis.clone(),
+                conditions: conditions_text(scenario, FaultLengths::Shown),
+                conditions_without_lengths: conditions_text(scenario, FaultLengths::Hidden),
+                faults: fault_names(scenario, FaultLengths::Hidden),
+            }),
             nodes: scenario.cluster().members,
             duration: scenario.duration,
             runs: summary.replications,
@@ -129,6 +139,13 @@ impl Alternative {
     /// A row that only has a note, such as why its values contradict each other.
     pub(crate) fn without_result(labels: Vec<String>, note: String) -> Alternative {
         Alternative { labels, why_no_result: Some(note), ..Alternative::default() }
+    }
+
+    /// Saves memory if an earlier row has the same words.
+    pub(crate) fn share_words_with(&mut self, earlier: &Alternative) {
+        if self.world == earlier.world {
+            self.world = Arc::clone(&earlier.world);
+        }
     }
 
     /// Saves memory: a row beyond the end of the table only needs the metrics that charts draw. Any
@@ -189,7 +206,7 @@ impl Alternative {
     /// What was observed in its runs, and what was left out of its scenario.
     fn notes(&self) -> String {
         let mut notes = vec![self.findings_text()];
-        notes.extend(self.basis.inactive.clone());
+        notes.extend(self.world.basis.inactive.clone());
         notes.retain(|note| !note.is_empty());
         notes.join("; ")
     }
@@ -209,7 +226,7 @@ impl Alternative {
     fn mark(&self) -> Option<&'static str> {
         self.finding
             .map(Finding::mark)
-            .or(self.basis.inactive.is_some().then_some("incomplete"))
+            .or(self.world.basis.inactive.is_some().then_some("incomplete"))
             .or(self.has(Metric::OutOfSight).then_some("loses sight"))
     }
 

@@ -11,7 +11,7 @@ use super::setup::{other_timeout_text, places_text, sides_text};
 
 const BY_MAJORITY: &str = "a majority";
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Basis {
     pub decided_by: &'static str,
     /// The faults and keys of the file that do not act in this row.

@@ -234,6 +234,9 @@ impl SweepCommand {
             };
             alternative.keep_what_is_shown(row_count, &workspace.shown_metrics);
             if row_count < MAX_SHOWN_CELLS {
+                if let Some(earlier) = alternatives.last() {
+                    alternative.share_words_with(earlier);
+                }
                 alternatives.push(alternative);
             }
             row_count += 1;

@@ -34,21 +34,21 @@ pub(super) fn of_verdicts(rows: &Alternatives) -> Vec<String> {
 /// The rows in which a part of the scenario does not act.
 pub(super) fn of_faults(rows: &Alternatives) -> Vec<String> {
     about_each(rows, |one| {
-        Some(format!("the scenario is incomplete ({})", one.basis.inactive.as_ref()?))
+        Some(format!("the scenario is incomplete ({})", one.world.basis.inactive.as_ref()?))
     })
 }
 
 /// Where the monitors stand, what becomes of large messages, and which further timeouts some
 /// topologies have.
 pub(super) fn of_designs(rows: &Alternatives) -> Vec<String> {
-    let mut sentences = about_each(rows, |one| one.basis.sides.clone());
+    let mut sentences = about_each(rows, |one| one.world.basis.sides.clone());
     if rows.shared(|one| one.topology).is_none() {
-        sentences.extend(about_each(rows, |one| one.basis.other_timeouts.clone()));
+        sentences.extend(about_each(rows, |one| one.world.basis.other_timeouts.clone()));
     }
-    sentences.extend(about_each(rows, |one| one.basis.large_messages.map(str::to_owned)));
+    sentences.extend(about_each(rows, |one| one.world.basis.large_messages.map(str::to_owned)));
     sentences.extend(about_range(
         rows,
-        |one| one.basis.loss_of_large_messages,
+        |one| one.world.basis.loss_of_large_messages,
         percent,
         |share| format!("UDP loses {share} of the messages, because each needs several packets"),
     ));
@@ -67,13 +67,14 @@ pub(super) fn out_of_sight(rows: &Alternatives) -> Option<String> {
 
 /// Who decides, unless that is the same real machine in all rows.
 fn deciders(rows: &Alternatives) -> Vec<String> {
-    let is_the_same = rows.shared(|one| one.basis.decided_by).is_some();
-    let wrong_opinions =
-        |one: &Alternative| one.value(Metric::WrongOpinions).filter(|_| one.basis.is_by_majority());
+    let is_the_same = rows.shared(|one| one.world.basis.decided_by).is_some();
+    let wrong_opinions = |one: &Alternative| {
+        one.value(Metric::WrongOpinions).filter(|_| one.world.basis.is_by_majority())
+    };
 
     let mut sentences = about_each(rows, |one| {
-        (!is_the_same && !one.basis.is_by_majority())
-            .then(|| format!("{} decides", one.basis.decided_by))
+        (!is_the_same && !one.world.basis.is_by_majority())
+            .then(|| format!("{} decides", one.world.basis.decided_by))
     });
     sentences.extend(about_range(rows, wrong_opinions, short_number, |count| {
         format!("the simulator counts a majority; single nodes are wrong {count} times per run")

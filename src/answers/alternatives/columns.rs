@@ -237,10 +237,10 @@ fn false_positive_columns(table: &Alternatives) -> Vec<Column> {
     }
 
     // Single nodes may act on their opinions, whoever decides for the cluster.
-    if any_two_rows(|a, b| a.basis.decided_by != b.basis.decided_by)
+    if any_two_rows(|a, b| a.world.basis.decided_by != b.world.basis.decided_by)
         || table
             .visible_rows()
-            .any(|one| one.basis.is_by_majority() && one.has(Metric::WrongOpinions))
+            .any(|one| one.world.basis.is_by_majority() && one.has(Metric::WrongOpinions))
     {
         columns.push(WRONG_OPINIONS);
     }

@@ -43,7 +43,7 @@ pub(crate) fn below_table(
 /// What one must know to read these columns.
 pub(super) fn column_notes(rows: &Alternatives, columns: &[Column]) -> Vec<String> {
     let mut sentences = Vec::new();
-    let is_by_majority = rows.visible_rows().any(|one| one.basis.is_by_majority());
+    let is_by_majority = rows.visible_rows().any(|one| one.world.basis.is_by_majority());
     if is_by_majority && columns.iter().any(|column| column.metric == Metric::WrongOpinions) {
         sentences.push(
             "A wrong opinion is the mistake of one observer. Only the simulator counts whether a \

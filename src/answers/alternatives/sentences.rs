@@ -58,8 +58,8 @@ pub(crate) fn setup_sentence(rows: &Alternatives) -> String {
 
     // Describe the conditions as exactly as all rows agree on them.
     let conditions = rows
-        .shared(|one| one.conditions.clone())
-        .or_else(|| rows.shared(|one| one.conditions_without_lengths.clone()))
+        .shared(|one| one.world.conditions.clone())
+        .or_else(|| rows.shared(|one| one.world.conditions_without_lengths.clone()))
         .unwrap_or_else(|| different_conditions(rows));
     format!(
         "{nodes} node{}, {runs} run{} of {duration} for each {}, {conditions}.",
@@ -81,7 +81,7 @@ fn range_over(
 }
 
 fn different_conditions(rows: &Alternatives) -> String {
-    let faults = BTreeSet::from_iter(rows.all.iter().flat_map(|one| &one.faults));
+    let faults = BTreeSet::from_iter(rows.all.iter().flat_map(|one| &one.world.faults));
     if faults.is_empty() {
         return "in different conditions".to_owned();
     }

@@ -31,9 +31,11 @@ pub(crate) fn table_of(rows: &Alternatives, columns: &[Column]) -> ReportTable {
     let position = columns.iter().position(|column| column.metric == Metric::WrongOpinions);
     let (before, after) = columns.split_at(position.map_or(columns.len(), |position| position + 1));
     add_columns(rows, &mut table, before);
-    if rows.shared(|one| one.basis.decided_by).is_none()
-        && let Some(added) = table
-            .add_column("decided by", rows.all.iter().map(|one| one.basis.decided_by.to_owned()))
+    if rows.shared(|one| one.world.basis.decided_by).is_none()
+        && let Some(added) = table.add_column(
+            "decided by",
+            rows.all.iter().map(|one| one.world.basis.decided_by.to_owned()),
+        )
         && rows.chosen.is_empty()
     {
         added.importance = Importance::High;
