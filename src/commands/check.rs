@@ -202,8 +202,12 @@ fn table_of_cells(plan: &Plan, time_text: impl Fn(u32) -> String) -> Result<Repo
     let is_sweep = !plan.axes().is_empty();
     let mut columns = vec![if is_sweep { "#cell" } else { "" }.to_owned()];
     columns.extend(plan.columns().iter().map(|key| format!("#{key}")));
-    let costs = ["#runs", "#messages per run", "#processor time", "#memory per run", "#group"];
+    let costs = ["#runs", "#messages per run", "#processor time", "#memory per run"];
     columns.extend(costs.map(str::to_owned));
+    let shares_simulations = plan.groups() < plan.cells();
+    if shares_simulations {
+        columns.push("#group".to_owned());
+    }
 
     let mut lines = Vec::new();
     let mut notes = Vec::new();
@@ -221,7 +225,8 @@ fn table_of_cells(plan: &Plan, time_text: impl Fn(u32) -> String) -> Result<Repo
 
         let group = plan.group_of(cell);
         let runs = plan.replications(group);
-        let mut line = vec![if is_sweep { cell.to_string() } else { plan.scenario(cell)?.name }];
+        let mut line = Vec::with_capacity(columns.len());
+        line.push(if is_sweep { cell.to_string() } else { plan.scenario(cell)?.name });
         line.extend(labels);
         line.push(runs.to_string());
         let has_too_large_messages = runs == 0;
@@ -238,7 +243,9 @@ fn table_of_cells(plan: &Plan, time_text: impl Fn(u32) -> String) -> Result<Repo
             // All cells of a group share the simulations of its first cell.
             line.extend(["shared", "shared", "shared"].map(str::to_owned));
         }
-        line.push(group.to_string());
+        if shares_simulations {
+            line.push(group.to_string());
+        }
         lines.push(line);
         notes.push(String::new());
     }
