@@ -199,7 +199,6 @@ impl Scorer {
 
     /// A partition has begun or ended.
     pub(crate) fn partitions_changed(&mut self, verdicts: &Verdicts, now: Time) {
-        self.false_positives.partitions_changed(verdicts);
         self.votes_changed(verdicts, now);
     }
 
@@ -337,8 +336,9 @@ impl Scorer {
     #[inline]
     pub(crate) fn votes_changed(&mut self, verdicts: &Verdicts, now: Time) {
         let is_by_partition = self.false_positives.down_by_partition > 0;
-        let is_cut_off = is_by_partition || !self.false_positives.cut_off_too.is_empty();
-        if is_cut_off && verdicts.votes.are_any_mutual() {
+        if verdicts.votes.are_any_mutual()
+            && (is_by_partition || self.false_positives.is_any_cut_off_too(verdicts))
+        {
             self.split_brains.begin_or_continue(is_by_partition, now);
         } else {
             self.split_brains.end(&self.measurement, now);

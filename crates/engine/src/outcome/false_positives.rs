@@ -40,8 +40,6 @@ pub(super) struct FalsePositives {
     pub down_by_partition: u32,
     /// The other live nodes that are marked down now.
     down_otherwise: BTreeSet<NodeId>,
-    /// Those of them that a partition separates from a voter.
-    pub cut_off_too: BTreeSet<NodeId>,
     pub endless_faults: EndlessFaults,
     pub flickers: BTreeSet<(NodeId, Time)>,
 }
@@ -94,7 +92,6 @@ impl FalsePositives {
             downtime_nanos: 0,
             down_by_partition: 0,
             down_otherwise: BTreeSet::new(),
-            cut_off_too: BTreeSet::new(),
             endless_faults: EndlessFaults::default(),
             flickers: BTreeSet::new(),
         }
@@ -127,7 +124,7 @@ impl FalsePositives {
 
         self.subjects.get_or_default(node).end = None;
         if is_live {
-            self.begin_downtime(node, verdicts, now);
+            self.begin_downtime(node, now);
         }
     }
 
@@ -151,7 +148,7 @@ impl FalsePositives {
         } else if change.begins(Condition::is_live) && verdicts.is_marked_down(node) {
             let subject = self.subjects.get_or_default(node);
             subject.reason.get_or_insert_with(|| causes.of_false_positive(node, verdicts, now));
-            self.begin_downtime(node, verdicts, now);
+            self.begin_downtime(node, now);
         }
     }
 
@@ -193,7 +190,7 @@ impl FalsePositives {
         }
     }
 
-    fn begin_downtime(&mut self, node: NodeId, verdicts: &Verdicts, now: Time) {
+    fn begin_downtime(&mut self, node: NodeId, now: Time) {
         let subject = self.subjects.get_or_default(node);
         subject.falsely_down_since = Some(now);
         if subject.is_cut_off() {
@@ -201,21 +198,15 @@ impl FalsePositives {
             return;
         }
         self.down_otherwise.insert(node);
-        if self.is_separated_from_voter(node, verdicts) {
-            self.cut_off_too.insert(node);
-        }
     }
 
-    pub(super) fn partitions_changed(&mut self, verdicts: &Verdicts) {
-        let nodes = self.down_otherwise.iter().copied();
-        self.cut_off_too =
-            nodes.filter(|&node| self.is_separated_from_voter(node, verdicts)).collect();
-    }
-
-    fn is_separated_from_voter(&self, node: NodeId, verdicts: &Verdicts) -> bool {
+    /// Whether a partition separates a live node from a voter, after another fault has marked it down.
+    pub(super) fn is_any_cut_off_too(&self, verdicts: &Verdicts) -> bool {
         let partitions = self.measurement.facts.partitions.borrow();
-        !partitions.is_empty()
-            && verdicts.votes.iter_voters(node).any(|voter| partitions.blocks(node, voter))
+        let is_cut_off = |&node: &NodeId| {
+            verdicts.votes.iter_voters(node).any(|voter| partitions.blocks(node, voter))
+        };
+        !partitions.is_empty() && self.down_otherwise.iter().any(is_cut_off)
     }
 
     fn end_downtime(&mut self, node: NodeId, now: Time) {
@@ -223,7 +214,6 @@ impl FalsePositives {
         if let Some(since) = subject.falsely_down_since.take() {
             self.down_by_partition -= u32::from(subject.is_cut_off());
             self.down_otherwise.remove(&node);
-            self.cut_off_too.remove(&node);
             subject.longest_downtime =
                 subject.longest_downtime.max(self.measurement.counted_span(since, now));
             self.downtime_nanos += self.measurement.weighted_nanos(node, since, now);
