@@ -192,6 +192,7 @@ struct Judge {
     /// A member has just got its vote back, and reads the messages that have waited.
     is_catching_up: bool,
     starts_are_silent: bool,
+    fences: bool,
     /// All members watch each other, and the trace does not say so for each pair.
     everybody_watches: bool,
     time_to_spread: Span,
@@ -253,6 +254,7 @@ impl Judge {
             subjects: scenario.watched_nodes(),
             hung_members_vote: !properties.process.application_sends,
             starts_are_silent: properties.process.needs_application(),
+            fences: scenario.restart_policy().is_some_and(|policy| policy.takes == Span::LONGEST),
             everybody_watches: properties.has_tables() || properties.detects_failures_itself(),
             time_to_spread: properties.time_to_spread(cluster),
             end_of_warmup: Time::ZERO + scenario.warmup,
@@ -358,6 +360,7 @@ impl Judge {
 
     fn set_fault(&mut self, fault: &ActiveFault, begins: bool) {
         let Some(node) = fault.node else { return };
+        let fences = self.fences;
         let state = &mut self.node(node).state;
         match fault.effect {
             FaultEffect::Hang => state.hangs = begins,
@@ -365,7 +368,8 @@ impl Judge {
             FaultEffect::Leave { .. } | FaultEffect::NotJoined => {
                 state.is_away = begins;
                 state.has_left = begins && matches!(fault.effect, FaultEffect::Leave { .. });
-                state.is_killed = false;
+                // A leave replaces a restart, but a fenced node stays switched off.
+                state.is_killed &= fences;
             }
             FaultEffect::Crash { .. } | FaultEffect::Stopped => {
                 let is_killed = begins && fault.by_action;
