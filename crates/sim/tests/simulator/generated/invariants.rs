@@ -130,7 +130,8 @@ fn assert_each_false_positive_has_a_wrong_opinion(generated: &Generated, run: &R
         let was_seen_and_ended =
             |crash: &&CrashRecord| crash.first_detected.and(crash.restarted).is_some();
         let returns = run.outcome.crashes.iter().filter(was_seen_and_ended).count() as u64
-            + run.restarts().count;
+            + run.restarts().count
+            + run.outcome.leaves_and_joins.unwrap_or_default().leaves;
         let late_verdicts = if needs_several { returns } else { 0 };
         assert!(
             false_positives <= opinions + late_verdicts + expired_votes(generated, run),
@@ -140,7 +141,8 @@ fn assert_each_false_positive_has_a_wrong_opinion(generated: &Generated, run: &R
 }
 
 /// Votes expire at an overloaded monitor, and count again when the next ones get through. So a
-/// wrong opinion can cause a further false positive for each lifetime of its vote.
+/// wrong opinion can cause a further false positive for each lifetime of its vote. A short one can
+/// cause a second, because such a monitor only reads the vote after the first verdict has ended.
 fn expired_votes(generated: &Generated, run: &RunRecord) -> u64 {
     const VOTE_LIFETIME_INTERVALS: u64 = 3;
     let mut sent = run.traffic.kinds.iter().zip(&run.traffic.sent);
@@ -153,7 +155,7 @@ fn expired_votes(generated: &Generated, run: &RunRecord) -> u64 {
     let interval = generated.table["topology"]["interval"].as_str().expect("it has one");
     let lifetime = VOTE_LIFETIME_INTERVALS * interval.parse::<Span>().expect("a duration").nanos();
     let opinions = run.outcome.wrong_opinions.iter();
-    opinions.map(|opinion| (opinion.end - opinion.start).nanos() / lifetime).sum()
+    opinions.map(|opinion| (opinion.end - opinion.start).nanos().div_ceil(lifetime)).sum()
 }
 
 /// No metric is negative, and shares are between 0 and 1.
