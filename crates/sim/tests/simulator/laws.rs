@@ -19,6 +19,7 @@ use std::ops::RangeInclusive;
 use hbsim_base::units::{Span, Time};
 use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
 use hbsim_engine::protocol::NodeRole;
+use hbsim_engine::topologies::NodePart;
 use hbsim_sim::scenario::Scenario;
 use hbsim_test_support::project;
 use hbsim_test_support::runs::{all_runs, first_run, read_with};
@@ -107,7 +108,10 @@ impl Setting {
         let mut damage = vec![Metric::FalseDowntime, Metric::FailedRequests];
         let only_watches_leader = scenario.topology.kind() == "lease"
             || topology_key(&scenario, "evict_followers") == Some(false.into());
-        if !only_watches_leader {
+        // The machine of a killed process still answers pings.
+        let is_invisible = scenario.members.heartbeats_by == Some(NodePart::Machine)
+            && lasting.iter().any(|fault| fault.kind == Kind::Kill);
+        if !only_watches_leader && !is_invisible {
             damage.push(Metric::UndetectedDowntime);
         }
 
@@ -122,6 +126,7 @@ impl Setting {
     /// meet at the second `split`.
     pub(crate) fn spelling_does_not_matter(&self, faults: &[Fault], split: u64) -> Check {
         let scenario = self.with(faults, &[]);
+        let original = first_run(&scenario);
         let first = faults[0];
         let part = |start, end| Fault { start, end, ..first };
         let around_others = |before, after| [&[before], &faults[1..], &[after]].concat();
@@ -130,7 +135,10 @@ impl Setting {
         // A later part could hit another leader. An action cures a node of its present faults, but
         // not of those that begin later.
         let is_cured_by_action = scenario.restart_policy().is_some() && first.kind.hits_process();
-        if first.target != "leader" && !is_cured_by_action {
+        if first.target != "leader"
+            && !is_cured_by_action
+            && !ends_early(faults, split, &scenario, &original)
+        {
             let head = part(first.start, split);
             spellings.push(("touching parts", around_others(head, part(split, first.end))));
             if !first.kind.adds_up() {
@@ -143,7 +151,6 @@ impl Setting {
             }
         }
 
-        let original = first_run(&scenario);
         for (name, spelling) in spellings {
             let changes = differences(&original, &first_run(&self.with(&spelling, &[])));
             if !changes.is_empty() {
@@ -152,6 +159,27 @@ impl Setting {
         }
         Ok(())
     }
+}
+
+/// A fault without an end only lasts as long as its hung process, or its monitor. If the first
+/// fault is over in this way before the `split`, a part that lasts until then is another fault.
+fn ends_early(faults: &[Fault], split: u64, scenario: &Scenario, run: &RunRecord) -> bool {
+    let first = faults[0];
+    if first.end != NEVER {
+        return false;
+    }
+    let at = |second| Time::ZERO + Span::from_secs(second);
+
+    if let Some(limit) = scenario.monitor_replaced_after()
+        && first.target.starts_with('m')
+    {
+        let of_successor = at(first.start) + limit..=at(split);
+        return faults
+            .iter()
+            .any(|one| one.target == first.target && of_successor.contains(&at(one.start)));
+    }
+    let mut restarts = run.outcome.crashes.iter().filter_map(|crash| crash.restarted);
+    first.kind == Kind::Hang && restarts.any(|time| (at(first.start)..=at(split)).contains(&time))
 }
 
 fn topology_key(scenario: &Scenario, key: &str) -> Option<toml::Value> {

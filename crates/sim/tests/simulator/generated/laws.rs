@@ -74,7 +74,8 @@ fn draw_faults(generated: &Generated) -> Vec<Fault> {
         let start = 20 + 5 * below(8) as u64;
         let end = start.saturating_add(LENGTHS[below(LENGTHS.len())]);
         let fault = Fault { kind, target, start, end };
-        if generated.changed(&[], &format!("faults = [{fault}]")).is_some() {
+        let list = Vec::from_iter(faults.iter().chain([&fault]).map(Fault::to_string)).join(", ");
+        if generated.changed(&[], &format!("faults = [{list}]")).is_some() {
             faults.push(fault);
         }
     }
@@ -84,7 +85,14 @@ fn draw_faults(generated: &Generated) -> Vec<Fault> {
 /// The scenario without its own faults, its packet loss and its actions. `None` if observers still
 /// make mistakes, because then there is damage that no fault has caused.
 fn quiet_variant(generated: &Generated, faults: &[Fault]) -> Option<Generated> {
-    let removed = ["faults", "conditions", "actions", "clients", "network.between_regions"];
+    let mut removed = vec!["faults", "conditions", "actions", "clients", "network.between_regions"];
+    // An alarm without a rate stops all verdicts on purpose, for as long as many nodes are dead.
+    if let Some(limit) = generated.table.get("verdict").and_then(|verdict| verdict.get("limit"))
+        && limit.get("alarm").is_some()
+        && limit.get("alarm_rate").is_none()
+    {
+        removed.push("verdict.limit");
+    }
     let quiet = generated.changed(&removed, "")?.without_loss();
 
     // Gossip that is sent to the dead is wasted, so the survivors make more mistakes by chance.
