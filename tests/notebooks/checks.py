@@ -24,6 +24,7 @@ def interval_and_timeout(lesson: SimpleNamespace) -> None:
     detections = lesson.first.tables["detections"]
     expect(len(detections), about=1000)
     expect(lesson.mean, about=12.6, within=0.1)
+    expect(lesson.mean, about=15 + 0.1 - 2.5, within=0.1)
     expect(detections.detection_s.min(), between=(10.1, 10.2))
     expect(detections.detection_s.max(), between=(15.0, 15.1))
     expect(lesson.first.detection_s_p99.item(), about=15.05, within=0.05)
