@@ -2,7 +2,7 @@
 
 use hbsim_engine::protocol::mix;
 use hbsim_test_support::generated::{FEW, Generated, MANY, for_each_scenario};
-use hbsim_test_support::runs::first_run;
+use hbsim_test_support::runs::{all_runs, first_run};
 use hbsim_test_support::slice::slice;
 
 use crate::laws::{Check, Fault, Kind, NEVER, Setting};
@@ -40,7 +40,11 @@ fn check(seeds: impl IntoIterator<Item = u64>) {
         must_hold(setting.past_does_not_change(&faults[..FAULTS - 1], faults[FAULTS - 1]));
 
         let Some(quiet) = quiet_variant(generated, &faults) else { return false };
-        must_hold(setting_of(&quiet).everything_heals(&faults, &LATE));
+        let healing = setting_of(&quiet).everything_heals(&faults, &LATE);
+        if healing.is_err() && makes_rare_mistakes(&quiet) {
+            return false;
+        }
+        must_hold(healing);
         true
     });
     assert!(3 * were_quiet.iter().filter(|was_quiet| **was_quiet).count() >= were_quiet.len());
@@ -101,4 +105,11 @@ fn quiet_variant(generated: &Generated, faults: &[Fault]) -> Option<Generated> {
         Vec::from_iter(faults.iter().copied().filter(|fault| is_gossip && fault.end == NEVER));
     let outcome = first_run(&setting_of(&quiet).with(&lasting, &["duration=1h"])).outcome;
     (outcome.wrong_opinion_nanos == 0 && outcome.false_downtime_nanos == 0).then_some(quiet)
+}
+
+/// Gossip takes random paths, so one quiet hour does not rule out a mistake without any fault.
+fn makes_rare_mistakes(quiet: &Generated) -> bool {
+    let scenario = setting_of(quiet).with(&[], &["duration=1h", "replications=20"]);
+    scenario.topology.kind() == "gossip"
+        && all_runs(&scenario).iter().any(|run| run.outcome.false_positives > 0)
 }
