@@ -135,7 +135,11 @@ impl Setting {
         // A later part could hit another leader. An action cures a node of its present faults, but
         // not of those that begin later.
         let is_cured_by_action = scenario.restart_policy().is_some() && first.kind.hits_process();
+        // A backlog is rounded anew at each change of a link. That can move a heartbeat that waits
+        // behind it by a nanosecond, which gives that heartbeat other random numbers.
+        let rounds_differently = first.kind == Kind::Degrade && scenario.load().is_some();
         if first.target != "leader"
+            && !rounds_differently
             && !is_cured_by_action
             && !ends_early(faults, split, &scenario, &original)
         {
