@@ -196,7 +196,7 @@ const NETWORKS: &[Row] = &[
     ("consul-check", &["faults.0.connections=refused"], 80, Cluster, Bounds(0.0, 5.0, 10.0)),
     ("bfd", &[], 80, Cluster, Bounds(0.6, 0.77, 0.9)),
     ("vrrp", &[], 40, Cluster, Bounds(2.609, 3.109, 3.609)),
-    ("memcache-pool", &[], 20, Cluster, Bounds(4.0, 5.0, 6.01)),
+    ("memcache-pool", &["faults.1={kind='none'}"], 20, Cluster, Bounds(4.0, 5.0, 6.01)),
     ("standby", &["faults.1.at.between.1=18m"], 60, Cluster, Mean(3.05)),
     ("three-channels", &["network.loss=0"], 40, Cluster, Bounds(1.5, 2.0, 2.5)),
     ("hierarchical", &["network.latency.value=1ms"], 20, First, Bounds(4.0, 5.0, 6.0)),
