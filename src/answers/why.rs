@@ -179,7 +179,7 @@ impl<'a> Incident<'a> {
         // From top to bottom, the lanes are: the node that decides for the cluster, the observer,
         // the node whose opinion was relayed, and the subject. No node gets two lanes.
         let decider = events.clone().find_map(|logged| match logged.event {
-            Event::DeclaredDead(pair) => Some(pair.observer),
+            Event::DeclaredDead { pair, .. } => Some(pair.observer),
             _ => None,
         });
         let original_observer = self.original_opinion().map(|(_, opinion)| opinion.pair.observer);

@@ -187,6 +187,27 @@ fn the_wrong_verdicts_are_the_false_positives() {
 }
 
 #[test]
+fn a_verdict_that_began_before_the_window_stays_right_or_wrong() {
+    let cut_off = "{kind='partition',isolate='n1',at='10s'}";
+    for kind in ["centralized", "gossip", "hierarchical"] {
+        for (crash, is_wrong) in [("at='40s'", true), ("at='9s',for='30s'", false)] {
+            let scenario = built_in("game")
+                .set("topology.kind", kind)
+                .set("duration", "1m")
+                .set("faults", format!("[{cut_off},{{kind='crash',nodes='n1',{crash}}}]"));
+            let (_, recording) = answer(&Request::Replay { scenario, window: Some([50.0, 55.0]) });
+
+            let node = list(&recording, "nodes").iter().find(|node| node["name"] == "n1");
+            for periods in ["verdicts", "opinions"] {
+                let periods = list(node.expect("it is listed"), periods);
+                assert!(!periods.is_empty(), "{kind} {crash}");
+                assert!(periods.iter().all(|one| one["wrong"] == is_wrong), "{kind} {crash}");
+            }
+        }
+    }
+}
+
+#[test]
 fn a_large_cluster_has_all_its_nodes_and_a_fair_sample_of_its_messages() {
     for kind in ["centralized", "pull", "gossip"] {
         let large = built_in("game")

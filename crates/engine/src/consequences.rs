@@ -97,6 +97,9 @@ impl Consequences {
         };
         if let Some(history) = &mut self.history {
             history.set(subject, Status::MarkedDown, is_marked_down, now);
+            if is_marked_down && self.scorer.is_live(subject) {
+                history.wrong_verdicts.insert((subject, now));
+            }
         }
         if is_marked_down && let Some(nodes) = &mut self.newly_marked_down {
             nodes.push(subject);

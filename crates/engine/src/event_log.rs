@@ -83,7 +83,14 @@ pub enum Event {
         silence: Silence,
     },
     /// A node declares a subject dead for the cluster.
-    DeclaredDead(#[serde(skip)] Pair),
+    DeclaredDead {
+        /// The node and the subject.
+        #[serde(skip)]
+        pair: Pair,
+        /// Whether the subject is up.
+        #[serde(skip)]
+        is_wrong: bool,
+    },
     /// A node withdraws this verdict.
     DeclaredAlive(#[serde(skip)] Pair),
     /// A node changes its role in the election of a leader.
@@ -260,7 +267,7 @@ impl Event {
             | Event::VerdictDelayed(pair)
             | Event::HeartbeatReceived { pair, .. }
             | Event::DeadlineSet { pair, .. }
-            | Event::DeclaredDead(pair)
+            | Event::DeclaredDead { pair, .. }
             | Event::DeclaredAlive(pair)
             | Event::OpinionChanged(OpinionChange { pair, .. }) => {
                 [Some(("observer", pair.observer)), Some(("subject", pair.subject))]

@@ -60,6 +60,8 @@ pub struct History {
     surges: BTreeMap<FaultId, f64>,
     /// From each of these times on, clients send this multiple of their usual rate.
     pub load_factors: Vec<(Time, f64)>,
+    /// When a node was marked down although it was live.
+    pub wrong_verdicts: BTreeSet<(NodeId, Time)>,
     /// When a node was marked down again, because the votes against it lost and regained their
     /// majority during one silence. That is no new false positive.
     pub flickers: BTreeSet<(NodeId, Time)>,

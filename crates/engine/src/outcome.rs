@@ -345,6 +345,10 @@ impl Scorer {
         }
     }
 
+    pub(crate) fn is_live(&self, node: NodeId) -> bool {
+        self.measurement.is_live(node)
+    }
+
     pub(crate) fn verdict_changed(
         &mut self,
         subject: NodeId,

@@ -63,6 +63,8 @@ struct Distrust {
     observer: String,
     time: TimeRange<Seconds>,
     is_dead: bool,
+    /// Whether the node was live when the period began.
+    is_wrong: bool,
 }
 
 /// Who must consider a node dead for it to be drawn as dead, and not only as suspected.
@@ -152,18 +154,19 @@ impl<'a> NodePeriods<'a> {
         window: TimeRange<Seconds>,
         dead_for: DeadFor,
     ) -> Vec<OpinionPeriod> {
-        // An opinion can begin before the window, so earlier faults matter, too.
-        let mut absences = self.states(node, TimeRange { from: 0.0, ..window });
-        absences.retain(is_absence);
-
         let mut distrusts = self.verdicts(node);
         distrusts.extend(self.opinions_of_observers(node, dead_for));
 
         let mut opinions = Vec::new();
-        for Distrust { observer, time: TimeRange { from, until }, is_dead } in distrusts {
+        for Distrust { observer, time: TimeRange { from, until }, is_dead, is_wrong } in distrusts {
             if from < window.until && until > window.from {
-                let wrong = !is_gone_at(&absences, from);
-                opinions.push(OpinionPeriod { observer, from, until, dead: is_dead, wrong });
+                opinions.push(OpinionPeriod {
+                    observer,
+                    from,
+                    until,
+                    dead: is_dead,
+                    wrong: is_wrong,
+                });
             }
         }
         opinions
@@ -180,15 +183,23 @@ impl<'a> NodePeriods<'a> {
             Some(history) => history.marked_down(node).cloned().collect(),
             None => vec![Time::ZERO..self.end],
         };
-        if self.has_majority_verdicts() {
+        if let Some(history) = &self.history
+            && self.has_majority_verdicts()
+        {
             for period in &marked_down {
                 let time = in_seconds(period.start, period.end.min(self.end));
-                verdicts.push(Distrust { observer: MAJORITY.to_owned(), time, is_dead: true });
+                let is_wrong = history.wrong_verdicts.contains(&(node, period.start));
+                verdicts.push(Distrust {
+                    observer: MAJORITY.to_owned(),
+                    time,
+                    is_dead: true,
+                    is_wrong,
+                });
             }
         }
         // A vote only counts while the node is marked down. That of a replaced leader never does.
         for vote in &self.all {
-            if let Event::DeclaredDead(pair) = vote.event
+            if let Event::DeclaredDead { pair, is_wrong } = vote.event
                 && pair.subject == node
                 && let Some(verdict) = marked_down.iter().find(|period| period.contains(&vote.from))
             {
@@ -196,7 +207,8 @@ impl<'a> NodePeriods<'a> {
                 let is_last = self.history.is_some()
                     && vote.until < verdict.end
                     && !self.all.iter().any(|other| {
-                        matches!(other.event, Event::DeclaredDead(later) if later.subject == node)
+                        matches!(other.event, Event::DeclaredDead { .. })
+                            && other.event.subject() == Some(node)
                             && (other.from..other.until).contains(&vote.until)
                     });
                 let until = if is_last { self.end } else { vote.until };
@@ -204,6 +216,7 @@ impl<'a> NodePeriods<'a> {
                     observer: self.scenario.node_name(pair.observer),
                     time: in_seconds(vote.from, until.min(verdict.end)),
                     is_dead: true,
+                    is_wrong,
                 });
             }
         }
@@ -222,6 +235,7 @@ impl<'a> NodePeriods<'a> {
                     observer: self.scenario.node_name(change.pair.observer),
                     time: in_seconds(period.from, period.until),
                     is_dead: change.opinion == Opinion::Dead && is_one_observer_enough,
+                    is_wrong: change.is_wrong,
                 });
             }
         }
@@ -237,21 +251,6 @@ impl<'a> NodePeriods<'a> {
 
 pub(crate) fn in_seconds(from: Time, until: Time) -> TimeRange<Seconds> {
     TimeRange { from: from.seconds(), until: until.seconds() }
-}
-
-fn is_absence(state: &ConditionPeriod) -> bool {
-    matches!(state.condition, NodeCondition::Crashed | NodeCondition::Away)
-}
-
-/// Whether a node with these states is gone at the time of a verdict, so that the verdict is right.
-/// A restart that the verdict itself has caused does not count.
-pub(super) fn is_gone_at(states: &[ConditionPeriod], verdict_at: Seconds) -> bool {
-    states.iter().any(|state| {
-        let is_caused_by_verdict = state.by_action && state.from == verdict_at;
-        is_absence(state)
-            && (state.from..state.until).contains(&verdict_at)
-            && !is_caused_by_verdict
-    })
 }
 
 /// The condition of a node that is affected by a fault, and a note about it.

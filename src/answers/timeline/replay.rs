@@ -23,7 +23,7 @@ use hbsim_sim::results::{DetectedBy, History, Load, Metric, RunRecord};
 use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 
-use super::node_periods::{DeadFor, NodePeriods, Seconds, in_seconds, is_gone_at};
+use super::node_periods::{DeadFor, NodePeriods, Seconds, in_seconds};
 use crate::answers::Summary;
 use crate::answers::setup::capitalised;
 use selection::{Fate, Selection, fate};
@@ -233,7 +233,7 @@ impl<'a> Replay<'a> {
                 role: scenario.cluster().role(node),
                 region: scenario.group_of(node).map(str::to_owned),
                 is_detailed,
-                verdicts: verdicts(history, followed, &states, window_s),
+                verdicts: verdicts(history, followed, window_s),
                 states,
                 opinions: if is_detailed {
                     periods.opinions(node, window_s, DeadFor::Cluster)
@@ -295,19 +295,15 @@ fn stand_ins(history: &History) -> BTreeMap<NodeId, NodeId> {
 }
 
 /// When a node is marked down within a window.
-fn verdicts(
-    history: &History,
-    node: NodeId,
-    states: &[ConditionPeriod],
-    window_s: TimeRange<Seconds>,
-) -> Vec<Verdict> {
+fn verdicts(history: &History, node: NodeId, window_s: TimeRange<Seconds>) -> Vec<Verdict> {
     let mut verdicts = Vec::new();
     for period in history.marked_down(node) {
         let from = period.start.seconds().max(window_s.from);
         let until = period.end.seconds().min(window_s.until);
         if from < until {
             let is_flicker = history.flickers.contains(&(node, period.start));
-            verdicts.push(Verdict { from, until, wrong: !is_gone_at(states, from), is_flicker });
+            let wrong = history.wrong_verdicts.contains(&(node, period.start));
+            verdicts.push(Verdict { from, until, wrong, is_flicker });
         }
     }
     verdicts

@@ -78,7 +78,7 @@ pub(super) fn event_filter(
         | Event::WatchingStarted(_)
         | Event::WatchingEnded(_)
         | Event::OpinionChanged(_)
-        | Event::DeclaredDead(_)
+        | Event::DeclaredDead { .. }
         | Event::DeclaredAlive(_)
         | Event::ElectionRoleChanged { .. } => {
             // The last node of an event is the one that it is about.

@@ -82,7 +82,7 @@ impl EventDescriber<'_> {
                 pair,
                 format!("must wait before it declares {subject} dead, because of verdict.limit"),
             ),
-            Event::DeclaredDead(pair) => {
+            Event::DeclaredDead { pair, .. } => {
                 by_observer(pair, format!("declares {subject} dead for the cluster"))
             }
             Event::DeclaredAlive(pair) => {
@@ -217,7 +217,7 @@ impl EventDescriber<'_> {
                 {
                     opinion = Opinion::Dead;
                 }
-                Event::DeclaredDead(pair) if pair.observer == observer => {
+                Event::DeclaredDead { pair, .. } if pair.observer == observer => {
                     is_for_cluster = true;
                 }
                 _ => continue,

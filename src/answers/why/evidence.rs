@@ -306,7 +306,9 @@ impl<'a> Evidence<'a> {
         let (pair, action) = match *event {
             Event::WatchingStarted(pair) => (pair, format!("starts to watch {subject}")),
             Event::WatchingEnded(pair) => (pair, format!("stops watching {subject}")),
-            Event::DeclaredDead(pair) => (pair, format!("declares {subject} dead for the cluster")),
+            Event::DeclaredDead { pair, .. } => {
+                (pair, format!("declares {subject} dead for the cluster"))
+            }
             Event::DeclaredAlive(pair) => {
                 (pair, format!("declares {subject} alive for the cluster"))
             }

@@ -58,7 +58,7 @@ fn affected_state(event: &Event) -> Option<StateOfNode> {
         Event::OpinionChanged(change) => of_pair(change.pair, State::Opinion),
         Event::WatchingStarted(pair) | Event::WatchingEnded(pair) => of_pair(*pair, State::Opinion),
         Event::VerdictDelayed(pair) => of_pair(*pair, State::VerdictDelayed),
-        Event::DeclaredDead(pair) | Event::DeclaredAlive(pair) => {
+        Event::DeclaredDead { pair, .. } | Event::DeclaredAlive(pair) => {
             of_pair(*pair, State::DeclaredDead)
         }
         Event::ElectionRoleChanged { node, .. } => (Some(*node), State::ElectionRole),
@@ -76,7 +76,7 @@ fn affected_state(event: &Event) -> Option<StateOfNode> {
 /// Whether an event starts its state. Trusting and following are normal, and so are not kept.
 fn starts_state(event: &Event) -> bool {
     match event {
-        Event::FaultStarted(_) | Event::VerdictDelayed(_) | Event::DeclaredDead(_) => true,
+        Event::FaultStarted(_) | Event::VerdictDelayed(_) | Event::DeclaredDead { .. } => true,
         Event::OpinionChanged(change) => change.opinion != Opinion::Trusted,
         Event::ElectionRoleChanged { role, .. } => *role != ElectionRole::Follower,
         _ => false,

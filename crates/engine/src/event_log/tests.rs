@@ -162,7 +162,7 @@ fn periods_end_with_the_event_that_ends_them_or_with_the_log() {
 fn a_vote_ends_with_the_crash_of_its_node() {
     for shows_crash in [true, false] {
         let events = vec![
-            (1, Event::DeclaredDead(Pair { observer: N1, subject: N0 })),
+            (1, Event::DeclaredDead { pair: Pair { observer: N1, subject: N0 }, is_wrong: true }),
             (2, Event::FaultStarted(crash(N1))),
             (3, Event::FaultEnded(crash(N1))),
         ];

@@ -348,7 +348,8 @@ impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
 
     fn declare_dead(&mut self, subject: NodeId) {
         let pair = self.pair(subject);
-        self.state.log(Event::DeclaredDead(pair));
+        let is_wrong = self.state.facts.truth().of(subject).is_live();
+        self.state.log(Event::DeclaredDead { pair, is_wrong });
         for consequences in all_consequences(&mut self.state.detectors) {
             consequences.vote(pair, true, self.state.now);
         }

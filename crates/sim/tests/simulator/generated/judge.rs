@@ -344,7 +344,9 @@ impl Judge {
                     Opinion::Suspected => (),
                 }
             }
-            Event::DeclaredDead(pair) => _ = self.node(pair.subject).verdicts.insert(pair.observer),
+            Event::DeclaredDead { pair, .. } => {
+                _ = self.node(pair.subject).verdicts.insert(pair.observer)
+            }
             Event::DeclaredAlive(pair) => {
                 _ = self.node(pair.subject).verdicts.remove(&pair.observer)
             }
