@@ -530,22 +530,35 @@ impl Investigation<'_> {
         // A message may still have been on its way when the subject was suspected. Where the
         // subject only replies, that can also be the request.
         let needs_requests = context.scenario.topology_properties().heartbeats.are_replies;
-        for (at, MessageInfo { from, to, kind, sent, .. }, step) in context.message_steps() {
+        let was_awaited = |MessageInfo { from, to, sent, .. }: MessageInfo| {
             let is_request = needs_requests && context.is_observer(from) && to == context.subject;
-            if step == MessageStep::Received
-                && (from == context.subject || is_request)
+            (from == context.subject || is_request)
                 && self.last_heartbeat_sent < sent
                 && sent < self.suspected_at
-                && self.suspected_at <= at
-            {
-                let sender = context.name(from);
-                return format!(
-                    "A {} that {sender} sent at {} took {}.",
-                    kind_text(kind),
-                    format_time(sent),
-                    format_duration(at - sent)
-                );
+        };
+        let describe = |MessageInfo { from, kind, sent, .. }| {
+            let sender = context.name(from);
+            format!("A {} that {sender} sent at {}", kind_text(kind), format_time(sent))
+        };
+
+        let mut under_way = Vec::new();
+        for (at, message, step) in context.message_steps() {
+            if !was_awaited(message) {
+                continue;
             }
+            let has_arrived = step == MessageStep::Received;
+            if step == MessageStep::Sent {
+                under_way.push(message);
+            } else if at < self.suspected_at && (has_arrived || step.is_loss()) {
+                under_way.retain(|other| *other != message);
+            } else if has_arrived {
+                let latency = format_duration(at - message.sent);
+                return format!("{} took {latency}.", describe(message));
+            }
+        }
+        // It is dropped later, or only arrives after the recorded events.
+        if let Some(message) = under_way.first() {
+            return format!("{} was still on its way.", describe(*message));
         }
 
         // Or the next message was not even sent by then.
