@@ -360,7 +360,14 @@ impl Scorer {
         match news {
             VerdictNews::MarkedDown => {
                 let opinions = self.wrong_opinions.opinions();
-                self.false_positives.marked_down(subject, &self.causes, opinions, verdicts, now);
+                self.false_positives.marked_down(
+                    subject,
+                    &self.causes,
+                    opinions,
+                    &self.uptime,
+                    verdicts,
+                    now,
+                );
             }
             VerdictNews::MarkedUp => {
                 self.false_positives.marked_up(subject, now);

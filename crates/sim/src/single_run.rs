@@ -336,6 +336,7 @@ fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
     // While the only monitor is down, no time counts for the rates.
     let loses_some_observers = cluster.non_members() > 1
         && failures.iter().any(|fault| fault.implementation().affects_observers(&cluster));
+    let periods = scenario.faults.iter().filter_map(|fault| fault.fixed_period());
     let first_verdict = Span::from_seconds(scenario.time_scale().timeout);
 
     let possible = PossibleEvents {
@@ -351,6 +352,7 @@ fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
             || first_verdict.times(2) > scenario.duration,
         unsteady_failures: !failures.is_empty() || scenario.restart_policy().is_some(),
         unsteady_observers: loses_some_observers || scenario.settles_late(),
+        longest_period: periods.max().unwrap_or_default(),
         members_observe: cluster.non_members() == 0,
         stands_for_long_term: scenario.clients.is_some() && scenario.shows_long_term(),
         bursts: possible_bursts(scenario),

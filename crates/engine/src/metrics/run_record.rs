@@ -66,6 +66,8 @@ pub struct PossibleEvents {
     pub unsteady_failures: bool,
     /// For a notable part of the time, some monitors are down or the detector has not settled.
     pub unsteady_observers: bool,
+    /// The longest period of a fault that recurs at fixed times.
+    pub longest_period: Span,
     /// The members are each other's observers.
     pub members_observe: bool,
     /// The faults that clients experience in the runs are typical of a month.
@@ -157,6 +159,13 @@ impl RunRecord {
     /// has no more of those, so they do not belong in a rate.
     pub(crate) fn recurring_false_positives(&self) -> u64 {
         self.outcome.false_positives - self.outcome.false_positives_from_warm_up
+    }
+
+    /// When these began on average, from 0 for the start to 1 for the end of the watched node time.
+    pub(crate) fn mean_position_of_false_positives(&self) -> Option<f64> {
+        let before_s = self.outcome.node_nanos_before_false_positives as f64 / NANOS_PER_S;
+        let at_most_s = self.recurring_false_positives() as f64 * self.watched_node_s();
+        (at_most_s > 0.0).then(|| before_s / at_most_s)
     }
 
     /// The wrong opinions without those that only the start of the run has caused.

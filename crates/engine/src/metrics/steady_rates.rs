@@ -10,6 +10,13 @@ use crate::outcome::Cause;
 /// seldom narrower.
 pub const RATE_TOLERANCE: f64 = 0.05;
 
+/// By chance, fewer than one in 10,000 settings is off by so many standard errors. So even a large
+/// sweep loses no rate.
+const CLEAR_TREND: f64 = 4.0;
+/// The variance of a position that is uniform from 0 to 1. The mean of several has no more, even if
+/// they all come in one burst.
+const VARIANCE_OF_POSITION: f64 = 1.0 / 12.0;
+
 pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
     let Some(RunRecord { possible, nodes, .. }) = runs.first() else { return false };
     let sum = |of_run: fn(&RunRecord) -> f64| runs.iter().map(of_run).sum::<f64>();
@@ -19,7 +26,7 @@ pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
     // A node that stays marked down has one false positive, however long the run is.
     let stuck = sum(|run| run.outcome.stuck_down as f64);
     let are_many_stuck = stuck > RATE_TOLERANCE * false_positives.min(sum(|run| run.nodes));
-    if possible.unsteady_disturbances || are_many_stuck {
+    if possible.unsteady_disturbances || are_many_stuck || has_trend(runs) {
         return false;
     }
     if false_positives == 0.0 {
@@ -37,4 +44,21 @@ pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
     let do_failures_matter = after_restarts > RATE_TOLERANCE * false_positives
         || (possible.members_observe && share_down > RATE_TOLERANCE);
     !(possible.unsteady_observers || (possible.unsteady_failures && do_failures_matter))
+}
+
+/// Whether the false positives clearly crowd towards one end of the runs. That reveals what no
+/// setting tells, such as a lease that moves until its holder has a good link.
+fn has_trend(runs: &[RunRecord]) -> bool {
+    let positions =
+        Vec::from_iter(runs.iter().filter_map(RunRecord::mean_position_of_false_positives));
+    if positions.is_empty() {
+        return false;
+    }
+    let count = positions.len() as f64;
+    let distance_from_middle = (positions.iter().sum::<f64>() / count - 0.5).abs();
+
+    // A periodic fault may come at the very start of each period.
+    let share_of_period = runs[0].possible.longest_period.seconds() / runs[0].counted_s;
+    let harmless = (RATE_TOLERANCE + share_of_period) / 2.0;
+    distance_from_middle > harmless + CLEAR_TREND * (VARIANCE_OF_POSITION / count).sqrt()
 }

@@ -107,13 +107,24 @@ impl Uptime {
         }
     }
 
+    /// The time by which the rate of false positives is divided, so far.
+    pub(super) fn watched_node_nanos(&self, now: Time) -> u128 {
+        let unwatched =
+            if self.counts_unwatched() { self.undecidable_up.nanos_until(now) } else { 0 };
+        self.subjects_up.nanos_until(now) - unwatched
+    }
+
+    /// With elections, the time without a leader says more.
+    fn counts_unwatched(&self) -> bool {
+        let properties = &self.measurement.properties;
+        properties.watches.are_individual() && !properties.elects_leader
+    }
+
     pub(super) fn finish(&self, end: Time, outcome: &mut Outcome) {
         outcome.node_nanos = self.subjects_up.nanos_until(end);
         outcome.pair_nanos = self.pairs_up.nanos_until(end);
 
-        // With elections, the time without a leader says more.
-        let properties = &self.measurement.properties;
-        if properties.watches.are_individual() && !properties.elects_leader {
+        if self.counts_unwatched() {
             outcome.unmonitored_nanos = Some(self.undecidable.nanos_until(end));
             outcome.unwatched_node_nanos = self.undecidable_up.nanos_until(end);
         }
