@@ -327,8 +327,10 @@ fn is_overloaded(scenario: &Scenario, runs: &[RunRecord], estimates: &Estimates)
         |run: &RunRecord| run.waiting().longest_busy.seconds() >= NEVER_IDLE * run.counted_s;
     let is_above = |metric, limit: f64| estimates.value(metric).is_some_and(|value| value > limit);
     let interval = scenario.heartbeat_timing().interval.seconds();
-    let has_backlog =
-        is_above(Metric::QueueWaitMax, interval) || is_above(Metric::MessagesDropped, 0.0);
+    // A wait includes the time behind the requests of clients, in which the queue itself is idle.
+    let is_long_busy = |run: &RunRecord| run.waiting().longest_busy.seconds() > interval;
+    let has_backlog = (is_above(Metric::QueueWaitMax, interval) && runs.iter().any(is_long_busy))
+        || is_above(Metric::MessagesDropped, 0.0);
     let is_main_cause =
         is_above(Metric::FalsePositivesOverload, estimates.total(Metric::FalsePositives) / 2.0);
     runs.iter().any(is_never_idle) || (has_backlog && is_main_cause)
