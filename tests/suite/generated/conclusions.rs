@@ -1,6 +1,8 @@
 //! Two laws of common sense about what an answer concludes from its counts. The simulator's tests
 //! have the three laws about the counts themselves.
 
+use std::ops::Range;
+
 use hbsim_sim::results::Cause;
 use hbsim_test_support::generated::{Generated, for_each_scenario};
 use hbsim_test_support::slice::slice;
@@ -31,6 +33,8 @@ const ABOUT_THE_SAME: f64 = 0.05;
 /// With a smaller share, or with fewer false positives, the main cause is nearly tied.
 const CLEAR_SHARE: f64 = 2.0 / 3.0;
 const FEWEST_FOR_CAUSE: f64 = 10.0;
+/// The longest of some random waits easily differs by a third.
+const ABOUT_ONE_INTERVAL: Range<f64> = 0.75..1.33;
 
 /// The program gives a rate if each of its errors is below 5 %, and a run can have two.
 const RATE_FACTOR: f64 = 1.1;
@@ -68,7 +72,11 @@ fn check_innocence(seeds: impl IntoIterator<Item = u64>) {
             }
 
             innocent += 1;
-            assert_eq!(changed.column("finding"), plain.column("finding"), "{fault}");
+            let [old, new] = [&plain, &changed].map(|table| table.column("finding"));
+            let is_about_overload = old == ["overload"] || new == ["overload"];
+            if !(is_about_overload && is_overload_nearly_tied(&plain, generated)) {
+                assert_eq!(new, old, "{fault}");
+            }
             let (cause, cases) = main_cause(&plain);
             if cases >= FEWEST_FOR_CAUSE.max(CLEAR_SHARE * count(&plain, "false_positives")) {
                 assert_eq!(main_cause(&changed).0, cause, "{fault}");
@@ -77,6 +85,15 @@ fn check_innocence(seeds: impl IntoIterator<Item = u64>) {
         innocent
     });
     assert!(innocent_faults.iter().sum::<usize>() >= innocent_faults.len());
+}
+
+/// The finding `overload` needs half of the false positives, and a wait of one interval. Close to
+/// these limits, other random numbers decide.
+fn is_overload_nearly_tied(table: &CsvTable, generated: &Generated) -> bool {
+    let share = count(table, "false_positives_overload") / count(table, "false_positives");
+    let interval = generated.scenario.heartbeat_timing().interval.seconds();
+    let wait = count(table, "queue_wait_s_max") / interval;
+    (1.0 - CLEAR_SHARE..CLEAR_SHARE).contains(&share) || ABOUT_ONE_INTERVAL.contains(&wait)
 }
 
 /// Law 5: the rate per day does not depend on the length of the run.
