@@ -7,6 +7,9 @@
 //! An *action* is something that a node does on a timer, such as sending a heartbeat. A *slot* is
 //! the index of a watched pair. Pairs in gossip tables have none.
 
+use std::cell::LazyCell;
+use std::ops::Range;
+
 use hbsim_base::units::Time;
 
 use crate::network::MissingReason;
@@ -128,10 +131,11 @@ impl MissingMessageLog {
         let mut counts = MissingCounts::default();
 
         // Where other nodes relay heartbeats, the log has the blocked messages of both nodes to and
-        // from anybody. They only count if a partition has separated this pair.
-        let separations =
-            || facts.partitions.borrow().separations(ids.observer, ids.subject, start);
-        let counts_blocked = !self.heartbeats_are_relayed || !separations().is_empty();
+        // from anybody. They only count while a partition separates this pair.
+        let separations = LazyCell::new(|| {
+            facts.partitions.borrow().separations(ids.observer, ids.subject, start)
+        });
+        let counts_blocked = !self.heartbeats_are_relayed || !separations.is_empty();
         for (reason, cause, count) in [
             (MissingReason::Lost, Cause::Loss, &mut counts.lost),
             (MissingReason::Queued, Cause::Overload, &mut counts.queued),
@@ -142,12 +146,22 @@ impl MissingMessageLog {
             }
             let mut earliest = Time::NEVER;
             self.for_each(reason, pair, slot, start, |message| {
-                *count += 1;
-                earliest = earliest.min(message.sent);
-                // Losses elsewhere do not fail a probe, but many can keep its refutation away.
                 let is_direct = [message.from, message.to]
                     .iter()
                     .all(|end| [pair.observer, pair.subject].contains(end));
+                let is_blocked_elsewhere = reason == MissingReason::Blocked
+                    && self.heartbeats_are_relayed
+                    && !is_direct
+                    && !separations
+                        .iter()
+                        .any(|period| with_backoff(period).contains(&message.sent));
+                if is_blocked_elsewhere {
+                    return;
+                }
+
+                *count += 1;
+                earliest = earliest.min(message.sent);
+                // Losses elsewhere do not fail a probe, but many can keep its refutation away.
                 if is_direct || !self.polls_subjects || reason != MissingReason::Lost {
                     due.kept_away(message.sent, cause);
                 } else {
@@ -162,8 +176,8 @@ impl MissingMessageLog {
 
         // A partition would also have blocked the heartbeats that were not sent.
         if counts.blocked > 0 {
-            for period in separations() {
-                due.all_kept_away(&period, Cause::Partition);
+            for period in separations.iter() {
+                due.all_kept_away(period, Cause::Partition);
             }
         }
 
@@ -232,6 +246,11 @@ impl MissingMessageLog {
             messages_in(slot).for_each(visit);
         }
     }
+}
+
+/// After a partition, TCP's backoff can hold messages back for as long again.
+fn with_backoff(partition: &Range<Time>) -> Range<Time> {
+    partition.start..partition.end.saturating_add(partition.end - partition.start)
 }
 
 /// Appends to a list of at most [`MAX_REMEMBERED`] items. Drops irrelevant items before the list
