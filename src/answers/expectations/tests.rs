@@ -52,6 +52,9 @@ fn run_with_wrong_opinions(wrong_opinions: u64) -> RunRecord {
     run.outcome.wrong_opinion_ends = wrong_opinions;
     run.outcome.wrong_opinion_nanos = nanos(10 * wrong_opinions);
     run.outcome.false_positives = wrong_opinions;
+    // They are spread evenly over the run.
+    run.outcome.node_nanos_before_false_positives =
+        u128::from(wrong_opinions) * run.outcome.node_nanos / 2;
     run.outcome.false_downtime_nanos = nanos(10 * wrong_opinions);
     run
 }
