@@ -180,6 +180,11 @@ impl<'a> Trials<'a> {
         fault.own_limit_in(self.scenario).map_or(0.0, Span::seconds)
     }
 
+    /// The time in which delayed heartbeats can teach a detector a harmful timeout.
+    fn time_to_relearn(&self) -> f64 {
+        if self.scenario.detector.kind.implementation().learns() { self.scale.warmup } else { 0.0 }
+    }
+
     fn longest_fault(&self) -> f64 {
         REACTIONS_IN_LONGEST_FAULT * self.reaction
     }

@@ -126,7 +126,10 @@ impl<'a> Run<'a> {
         count: usize,
     ) {
         // A delay stays until the cluster has had time to react to the first late reply.
-        let extension = if fault == NodeFault::Slow { self.trials.reaction } else { 0.0 };
+        let extension = match fault {
+            NodeFault::Slow => self.trials.reaction + self.trials.time_to_relearn(),
+            _ => 0.0,
+        };
 
         for (target, begin, stretch) in self.draw_targets(role, count) {
             let during = begin..begin + stretch * length + extension;
@@ -174,6 +177,11 @@ impl<'a> Run<'a> {
                 self.trials.scenario.network.has_tcp() && !matches!(effect, FaultEffect::Pause(_));
             let backoff = if backs_off { (during.end - during.start).min(reaction) } else { 0.0 };
             end = end.max(self.start + during.end + backoff + reaction);
+        }
+
+        // A backlog of requests can delay the heartbeats long after a fault.
+        if self.trials.scenario.load().is_some() {
+            end += self.trials.time_to_relearn();
         }
         end
     }
