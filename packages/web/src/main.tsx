@@ -68,7 +68,11 @@ function Page() {
   const hash = writeLink({ ...link, engine: link.engine || revision });
   // A plain effect only runs after the next paint. A click before that would write the previous address.
   useLayoutEffect(() => {
-    const write = () => history.replaceState(null, "", hash);
+    const write = () => {
+      // After a click on a link, the timer would overwrite the address of the next page.
+      clearTimeout(timer);
+      history.replaceState(null, "", hash);
+    };
     const timer = setTimeout(write, ADDRESS_DELAY_MS);
     // The button Back must find the latest edit, even if a link is followed at once.
     addEventListener("click", write, { capture: true, once: true });
