@@ -211,9 +211,16 @@ impl ReportTable {
         note: &str,
         screen: Screen,
     ) -> String {
-        // Empty cells at the end are left out, so that the note can take their place.
-        let last_filled = columns.iter().rposition(|column| !row[column.position].is_empty());
-        let count = last_filled.map_or(0, |last| last + 1).max(self.key_columns).min(columns.len());
+        // Empty cells at the end are left out, so that the note can take their place. But after a
+        // number, it would read as the value of the next column.
+        let is_filled = |column: &TextColumn| !row[column.position].is_empty();
+        let mut values = columns.iter().skip(self.key_columns);
+        let count = if values.any(|one| is_filled(one) && self.columns[one.position].is_numeric) {
+            columns.len()
+        } else {
+            let last_filled = columns.iter().rposition(is_filled);
+            last_filled.map_or(0, |last| last + 1).max(self.key_columns).min(columns.len())
+        };
 
         let mut text = String::new();
         let mut indent = 0;
