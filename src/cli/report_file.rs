@@ -95,8 +95,10 @@ impl ChartChoice {
             if name == "heat-map" {
                 reason += ", because that needs a sweep of exactly two numbers";
             }
-            let help =
-                format!("the names are {}; --show METRIC draws any other metric", names.join(", "));
+            let mut help = format!("the names are {}", names.join(", "));
+            if job.can_show_metrics() {
+                help += "; --show METRIC draws any other metric";
+            }
             return Err(Error::invalid(reason).with_help(help));
         }
         Ok(())

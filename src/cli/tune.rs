@@ -15,6 +15,7 @@ use crate::commands::{DetectionGoal, Job, Request, Session, SurvivalGoal};
         in a cloud zone.",
     mut_arg("all", |all| all.help("Also print the limits of the answer, and a command for a longer count")),
     mut_arg("all_columns", |all_columns| all_columns.hide(true)),
+    mut_arg("show", |show| show.hide(true)),
     mut_arg("detections", |detections| detections.hide(true))
 )]
 pub(super) struct TuneArguments {

@@ -225,6 +225,10 @@ impl Job {
         names
     }
 
+    pub(crate) fn can_show_metrics(&self) -> bool {
+        !matches!(self.command, Command::Tune(_))
+    }
+
     pub(crate) fn is_chart_of_run_only(name: &str) -> bool {
         CHARTS_OF_RUN.contains(&name) && !CHARTS_OF_SETTINGS.contains(&name)
     }
