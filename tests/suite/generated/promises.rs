@@ -292,9 +292,13 @@ impl Recommendation {
         let what = format!("{name} = {promised}, but a share of {share} is harmful");
         if share > HARMLESS_SHARE {
             // So few trials exceed a harmless share by chance. More must show how bad it is.
-            let share_of = |length| self.worst_share(fault, length, TRIALS_FOR_RARE_HARM, any_harm);
-            assert!(share_of((1.0 - TIME_TOLERANCE) * promised) <= HARMLESS_SHARE, "{what}");
-            assert!(share_of(promised) <= HARMLESS_BY_CHANCE, "beyond chance: {what}");
+            let share_of = |length, trials| self.worst_share(fault, length, trials, any_harm);
+            let shorter = (1.0 - TIME_TOLERANCE) * promised;
+            assert!(is_harmless(|trials| share_of(shorter, trials)), "{what}");
+            assert!(
+                share_of(promised, TRIALS_FOR_RARE_HARM) <= HARMLESS_BY_CHANCE,
+                "beyond chance: {what}"
+            );
         }
 
         // Mostly a few trials show the harm. A stall may only have been assumed to matter.
@@ -321,9 +325,9 @@ impl Recommendation {
         let share = share_of(promised, TRIALS)?;
         let what = format!("survives_slow_s = {promised}, but a share of {share} is harmful");
         if share > HARMLESS_SHARE {
+            let shorter = (1.0 - TIME_TOLERANCE) * promised;
             assert!(
-                share_of((1.0 - TIME_TOLERANCE) * promised, TRIALS_FOR_RARE_HARM)?
-                    <= HARMLESS_SHARE,
+                is_harmless(|trials| share_of(shorter, trials).expect("it has members")),
                 "{what}"
             );
         }
@@ -403,6 +407,14 @@ impl Recommendation {
         let stated = ["false_positives", "simulated_s"].map(|key| self.json[key].as_f64());
         assert_eq!(stated, [run.outcome.false_positives as f64, run.counted_s].map(Some));
     }
+}
+
+/// Whether the share of harmful trials is harmless. If chance can explain the excess, ten times as
+/// many trials decide.
+fn is_harmless(share_in: impl Fn(u32) -> f64) -> bool {
+    let share = share_in(TRIALS_FOR_RARE_HARM);
+    share <= HARMLESS_SHARE
+        || (share <= HARMLESS_BY_CHANCE && share_in(10 * TRIALS_FOR_RARE_HARM) <= HARMLESS_SHARE)
 }
 
 type Harm = fn(&RunRecord) -> u64;
