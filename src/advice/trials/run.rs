@@ -179,9 +179,10 @@ impl<'a> Run<'a> {
             end = end.max(self.start + during.end + backoff + reaction);
         }
 
-        // A backlog of requests can delay the heartbeats long after a fault.
-        if self.trials.scenario.load().is_some() {
-            end += self.trials.time_to_relearn();
+        // A backlog of requests or messages can delay the heartbeats long after a fault.
+        let scenario = self.trials.scenario;
+        if scenario.load().is_some() || scenario.members.capacity.is_some() {
+            end += self.trials.time_to_relearn().max(self.trials.longest_fault());
         }
         end
     }
