@@ -125,6 +125,9 @@ impl<'a> Run<'a> {
         length: f64,
         count: usize,
     ) {
+        if fault == NodeFault::Slow {
+            self.wait_for_full_history();
+        }
         // A delay stays until the cluster has had time to react to the first late reply.
         let extension = match fault {
             NodeFault::Slow => self.trials.reaction + self.trials.time_to_relearn(),
@@ -143,6 +146,7 @@ impl<'a> Run<'a> {
 
     /// The same for all events of a log.
     pub(super) fn replay(&mut self, log: &Replay, role: &NodesOfRole, count: usize) {
+        self.wait_for_full_history();
         let cluster = self.trials.scenario.cluster();
         for (node, begin, stretch) in self.draw_targets(role, count) {
             for (during, target, effect) in log.silences_and_delays(node, cluster) {
@@ -151,6 +155,15 @@ impl<'a> Run<'a> {
                 self.injected.push(Injection { during: start..end, target, effect });
             }
         }
+    }
+
+    /// A delay or a log can cause several silences. A detector with a short history would learn
+    /// enough from the first one to survive the next.
+    fn wait_for_full_history(&mut self) {
+        let Trials { scenario, scale, warmup, .. } = self.trials;
+        let detector = scenario.detector.kind.implementation();
+        let needed = detector.time_to_fill_history(Span::from_seconds(scale.gap)).seconds();
+        self.start += (needed - warmup).max(0.0);
     }
 
     /// Each has the time at which its fault begins, and a factor for the length. Timers that all run

@@ -73,6 +73,11 @@ pub trait DetectorFacts: DynDetector {
         interval.times(HEARTBEATS_TO_LEARN)
     }
 
+    /// Until this time, one late heartbeat raises its timeout more than in the long term.
+    fn time_to_fill_history(&self, _interval: Span) -> Span {
+        Span::ZERO
+    }
+
     /// How many probes must be unanswered before the timeout starts. `None` if the timeout starts
     /// with the last heartbeat.
     fn probes_to_miss(&self) -> Option<u32> {

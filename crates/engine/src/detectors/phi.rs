@@ -230,6 +230,9 @@ impl Detector for Phi {
     }
 }
 
+/// The usual window. A larger one would take too long to simulate.
+const MOST_HEARTBEATS_TO_LEARN: u64 = 1000;
+
 impl DetectorFacts for Phi {
     fn learns(&self) -> bool {
         true
@@ -237,13 +240,17 @@ impl DetectorFacts for Phi {
 
     /// A first estimate that is far off widens the standard deviation until it has left the window.
     fn time_to_learn(&self, interval: Span) -> Span {
-        /// The usual window. A larger one would take too long to simulate.
-        const MAX_HEARTBEATS: u64 = 1000;
         let [shorter, longer] = self.initial_intervals();
         let is_far_off = self.distribution.has_deviation()
             && !(shorter..=longer).contains(&signed_nanos(interval));
         let heartbeats_to_forget = if is_far_off { self.window.into() } else { 0 };
-        interval.times(heartbeats_to_forget.clamp(HEARTBEATS_TO_LEARN, MAX_HEARTBEATS))
+        interval.times(heartbeats_to_forget.clamp(HEARTBEATS_TO_LEARN, MOST_HEARTBEATS_TO_LEARN))
+    }
+
+    /// One outlier hardly moves the mean of a hundred intervals, but it dominates their deviation.
+    fn time_to_fill_history(&self, interval: Span) -> Span {
+        let heartbeats = if self.distribution.has_deviation() { self.window.into() } else { 0 };
+        interval.times(MOST_HEARTBEATS_TO_LEARN.min(heartbeats))
     }
 
     fn starts_with_other_interval(&self, interval: Span) -> bool {
