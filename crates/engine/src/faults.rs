@@ -130,6 +130,15 @@ impl FaultConfig {
         }
     }
 
+    /// Its key `nodes` or `isolate`, even if it is a join or a log and so has no schedule.
+    pub fn nodes(&self) -> Option<&Target> {
+        match self {
+            FaultConfig::Join(join) => Some(&join.nodes),
+            FaultConfig::Replay(replay) => Some(&replay.nodes),
+            _ => self.target(),
+        }
+    }
+
     /// The nodes that it hits, if each of them has occurrences of its own.
     fn nodes_hit_separately(&self) -> Option<&Target> {
         let nodes = self.target()?;

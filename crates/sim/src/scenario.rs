@@ -14,6 +14,7 @@ mod expectations;
 mod formulas;
 pub mod keys;
 mod kinds;
+mod lasting_changes;
 #[cfg(test)]
 mod manual_tests;
 mod network;
@@ -62,6 +63,7 @@ pub use expectations::Expectation;
 pub use formulas::keys_with_formulas;
 pub use kinds::is_within;
 pub use kinds::{DETECTOR_KIND, KindChange, TOPOLOGY_KIND, TriedKinds, change_kinds};
+pub(crate) use lasting_changes::{can_leader_settle, changes_for_good};
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
 pub use node_selection::select_nodes;
 use not_simulated::NotSimulated;

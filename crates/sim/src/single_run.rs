@@ -25,7 +25,7 @@ use hbsim_engine::protocol::{FaultEvent, RandomStreams};
 use hbsim_engine::simulation::{EngineOutput, Footprint, RestartPolicy, RunDetails, RunSetup};
 use hbsim_engine::topologies::own::ProtocolFailure;
 
-use crate::scenario::{Affected, Scenario, possible_bursts};
+use crate::scenario::{Affected, Scenario, can_leader_settle, changes_for_good, possible_bursts};
 
 /// Simulates one run, and returns what is kept of it; `None` if it was stopped.
 pub fn run_alone(scenario: &Scenario, run: u32, control: &RunControl) -> Option<RunRecord> {
@@ -351,7 +351,10 @@ fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
             || scenario.has_unfinished_cycle()
             || first_verdict.times(2) > scenario.duration,
         unsteady_failures: !failures.is_empty() || scenario.restart_policy().is_some(),
-        unsteady_observers: loses_some_observers || scenario.settles_late(),
+        unsteady_cluster: loses_some_observers
+            || scenario.settles_late()
+            || changes_for_good(scenario),
+        leader_can_settle: can_leader_settle(scenario),
         longest_period: periods.max().unwrap_or_default(),
         members_observe: cluster.non_members() == 0,
         stands_for_long_term: scenario.clients.is_some() && scenario.shows_long_term(),

@@ -14,7 +14,7 @@ hbsim_base::table! {
     /// A node joins the cluster during the run. It is one of the nodes in `[cluster]`.
     pub struct Join(context: FaultReadContext<'_>) {
         /// The nodes that join.
-        nodes: Target = required("n3"),
+        pub(super) nodes: Target = required("n3"),
         /// When the nodes join: a fixed time, or a random time in a range.
         at: StartTime = required("2m"),
         /// The nodes join one by one, this far apart.

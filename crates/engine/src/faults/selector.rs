@@ -115,7 +115,7 @@ impl Target {
     }
 
     /// The nodes of a fixed set. Other selectors have none.
-    pub(super) fn fixed_set(&self) -> &[Range<u32>] {
+    pub fn fixed_set(&self) -> &[Range<u32>] {
         if let Selection::FixedSet(ranges) = &self.selection { ranges } else { &[] }
     }
 

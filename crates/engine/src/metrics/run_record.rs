@@ -64,8 +64,11 @@ pub struct PossibleEvents {
     pub unsteady_disturbances: bool,
     /// The same holds for crashes and other failures.
     pub unsteady_failures: bool,
-    /// For a notable part of the time, some monitors are down or the detector has not settled.
-    pub unsteady_observers: bool,
+    /// For a notable part of the time, some monitors are down, the detector has not settled, or
+    /// other members are at risk than later.
+    pub unsteady_cluster: bool,
+    /// Some members keep the role of the leader more easily than others.
+    pub leader_can_settle: bool,
     /// The longest period of a fault that recurs at fixed times.
     pub longest_period: Span,
     /// The members are each other's observers.

@@ -33,6 +33,11 @@ pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
         return true;
     }
 
+    // A first leader with a bad link is replaced once, however long the run is.
+    if possible.leader_can_settle && runs.len() as f64 > RATE_TOLERANCE * false_positives {
+        return false;
+    }
+
     // Crashes are mostly harmless, because rates only count the time in which a node is up. But a
     // node that comes back can be declared dead before its first heartbeat, or by old news.
     let after_restarts = sum(|run| {
@@ -43,11 +48,11 @@ pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
     let share_down = 1.0 - sum(RunRecord::node_s) / (nodes * sum(|run| run.counted_s));
     let do_failures_matter = after_restarts > RATE_TOLERANCE * false_positives
         || (possible.members_observe && share_down > RATE_TOLERANCE);
-    !(possible.unsteady_observers || (possible.unsteady_failures && do_failures_matter))
+    !(possible.unsteady_cluster || (possible.unsteady_failures && do_failures_matter))
 }
 
 /// Whether the false positives clearly crowd towards one end of the runs. That reveals what no
-/// setting tells, such as a lease that moves until its holder has a good link.
+/// setting tells, such as a backlog that grows slowly.
 fn has_trend(runs: &[RunRecord]) -> bool {
     let positions =
         Vec::from_iter(runs.iter().filter_map(RunRecord::mean_position_of_false_positives));

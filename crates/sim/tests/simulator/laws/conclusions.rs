@@ -99,6 +99,34 @@ fn there_is_no_rate_while_the_run_has_not_settled() {
     }
 }
 
+/// Three runs are too few to show a trend, so the settings must tell.
+#[test]
+fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
+    let bad_link = "network.links=[{from='n0',to='m0',loss=0.6}]";
+    let bad_links = "network.links=[{from='n0..n3',to='m0',loss=0.6}]";
+    let loss = "network.loss=0.6";
+    let endless_pause = "{ kind = 'pause', nodes = 'each', at = '0s' },
+        { kind = 'crash', nodes = 'each', mtbf = '1m', for = '1s' }";
+    for (faults, changes, has_rate) in [
+        ("{ kind = 'crash', nodes = 'n0', at = '3m' }", &[bad_link][..], false),
+        ("{ kind = 'leave', nodes = 'n1..n3', at = '3m' }", &[bad_link], false),
+        ("{ kind = 'join', nodes = 'n0', at = '5m' }", &[bad_link], false),
+        ("{ kind = 'crash', nodes = 'n0', at = '3m' }", &[bad_link, "cluster.nodes=100"], false),
+        ("{ kind = 'crash', nodes = 'n1', at = '3m' }", &[bad_link, "cluster.nodes=100"], true),
+        ("{ kind = 'crash', nodes = 'n0', at = '3m', for = '20s' }", &[bad_link], true),
+        ("{ kind = 'crash', nodes = 'n0', at = '3m' }", &[loss], true),
+        ("{ kind = 'hang', nodes = 'each', at = '3m' }", &[loss], false),
+        (endless_pause, &[], false),
+        ("", &[LEASE, bad_links], false),
+        ("", &[LEASE, "network.loss=0.3"], true),
+    ] {
+        let results = five_nodes(faults, &[changes, &["replications=3"]].concat());
+        assert!(results.total(FalsePositives) > 0.0, "{faults} with {changes:?}");
+        let rate = results.value(FalsePositivesPerNodeDay);
+        assert_eq!(rate.is_some(), has_rate, "{faults} with {changes:?}");
+    }
+}
+
 #[test]
 fn a_crash_between_two_reports_is_not_missed() {
     let topology = "topology={kind='hierarchical',uplink={interval='30s',report='periodic'}}";
