@@ -173,7 +173,7 @@ fn a_fault_that_happens_once_has_a_count_but_no_rate() {
             &[(Metric::FalsePositivesPerNodeDay, 28.8)],
         );
     }
-    assert_goal_missed(&[once], Metric::FalsePositivesPerNodeDay, "would change in a longer run");
+    assert_goal_missed(&[once], Metric::FalsePositivesPerNodeDay, "may change in a longer run");
 }
 
 /// Two losses in a row cause a false positive: 0.9 × 0.1² × 86,400 times a day.

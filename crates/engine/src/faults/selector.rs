@@ -105,7 +105,8 @@ impl Target {
         self.selection == Selection::Leader
     }
 
-    pub(super) fn is_random(&self) -> bool {
+    /// Whether it draws some members at random.
+    pub fn is_random(&self) -> bool {
         matches!(self.selection, Selection::Random(_))
     }
 

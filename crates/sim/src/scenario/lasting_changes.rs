@@ -1,28 +1,79 @@
 //! Whether a run changes its cluster for good, so that later minutes are unlike the first ones.
 //!
 //! For example, one node has a bad link and causes all false positives. If that node leaves after a
-//! minute, their rate depends on the length of the run.
+//! minute, their rate depends on the length of the run. A *special group* is a set of nodes with
+//! links or disturbances of its own.
 
 use std::ops::Range;
 
 use hbsim_engine::faults::FaultConfig;
 use hbsim_engine::metrics::RATE_TOLERANCE;
-use hbsim_engine::protocol::Latency;
+use hbsim_engine::protocol::{Latency, NodeRole, Watches};
 
-use super::Scenario;
+use super::time_scale::negligible_delay;
+use super::{DeliveryConfig, OtherTimeout, Scenario};
 
 /// Some nodes of any role.
 type Group = Vec<Range<u32>>;
 
+/// Longer latencies are too rare to show in a usual run.
+const RARE_LATENCY: f64 = 0.999_999;
+
 pub(crate) fn changes_for_good(scenario: &Scenario) -> bool {
     let mut failures = scenario.unsteady_faults().filter(|fault| fault.stops_nodes());
+    let fences_for_good =
+        scenario.restart_policy().is_some_and(|restart| restart.takes >= scenario.duration);
     failures.any(|failure| changes_who_is_at_risk(failure, scenario))
         || scenario.faults.iter().any(|fault| is_cured_for_good(fault, scenario))
+        || (fences_for_good && do_members_differ(scenario))
+        || can_unlike_standby_take_over(scenario)
 }
 
 /// Whether the leader's role can move to a member that is better off, and stay there.
 pub(crate) fn can_leader_settle(scenario: &Scenario) -> bool {
-    scenario.topology_properties().elects_leader && !special_groups(scenario).is_empty()
+    scenario.topology_properties().elects_leader && do_members_differ(scenario)
+}
+
+fn changes_who_is_at_risk(failure: &FaultConfig, scenario: &Scenario) -> bool {
+    let cluster = scenario.cluster();
+    let Some(target) = failure.nodes() else { return false };
+    let measured_s = (scenario.duration - scenario.warmup).seconds();
+    let share_of_time = length_s(failure, scenario).min(measured_s) / measured_s;
+    let is_notable =
+        |lost: u32, of: u32| share_of_time * f64::from(lost) > RATE_TOLERANCE * f64::from(of);
+
+    // The time of a hung node counts for the rates, although it cannot have a false positive.
+    if matches!(failure, FaultConfig::Hang(_)) && is_notable(target.size(&cluster), cluster.members)
+    {
+        return true;
+    }
+
+    // A failure of random nodes takes the same share of each group, so only named ones matter.
+    let members = cluster.range(NodeRole::Member);
+    let lost = part_within(target.fixed_set(), &members);
+    special_groups(scenario, &members).iter().any(|group| {
+        let lost_inside = group.iter().map(|range| size(&part_within(&lost, range))).sum();
+        let lost_outside = size(&lost).saturating_sub(lost_inside);
+        is_notable(lost_inside, size(group))
+            || is_notable(lost_outside, cluster.members - size(group))
+    })
+}
+
+/// About how long a failure lasts, in seconds.
+fn length_s(failure: &FaultConfig, scenario: &Scenario) -> f64 {
+    let length = failure.timing().and_then(|timing| timing.duration());
+    let planned_s = length.map_or(f64::INFINITY, |length| length.mean());
+    let is_detected = match failure {
+        FaultConfig::Hang(_) => scenario.topology_properties().process.needs_application(),
+        _ => failure.is_crash(),
+    };
+    match scenario.restart_policy() {
+        Some(restart) if is_detected => {
+            let steps = [scenario.time_to_detect(), restart.after, restart.takes];
+            planned_s.min(steps.iter().map(|step| step.seconds()).sum())
+        }
+        _ => planned_s,
+    }
 }
 
 /// Whether a fault that would last for the whole run ends with the process of its node.
@@ -34,58 +85,74 @@ fn is_cured_for_good(fault: &FaultConfig, scenario: &Scenario) -> bool {
             || scenario.faults.iter().any(FaultConfig::stops_nodes))
 }
 
-fn changes_who_is_at_risk(failure: &FaultConfig, scenario: &Scenario) -> bool {
+/// A standby that has taken over stays active, even if its links or its faults are different.
+fn can_unlike_standby_take_over(scenario: &Scenario) -> bool {
     let cluster = scenario.cluster();
-    let Some(target) = failure.nodes() else { return false };
-    let measured_s = (scenario.duration - scenario.warmup).seconds();
-    let length = failure.timing().and_then(|timing| timing.duration());
-    let share_of_time = length.map_or(1.0, |length| length.mean().min(measured_s) / measured_s);
-    let is_notable =
-        |lost: u32, of: u32| share_of_time * f64::from(lost) > RATE_TOLERANCE * f64::from(of);
-
-    // The time of a hung node counts for the rates, although it cannot have a false positive.
-    if matches!(failure, FaultConfig::Hang(_)) && is_notable(target.size(&cluster), cluster.members)
-    {
-        return true;
-    }
-
-    // A failure of random nodes takes the same share of each group, so only named ones matter.
-    let lost = target.fixed_set();
-    let members = |group: &[Range<u32>]| count_members(group, cluster.members);
-    special_groups(scenario).iter().any(|group| {
-        let lost_inside = members(&intersection(lost, group));
-        let lost_outside = members(lost).saturating_sub(lost_inside);
-        is_notable(lost_inside, members(group))
-            || is_notable(lost_outside, cluster.members - members(group))
-    })
+    let Watches::Groups(groups) = scenario.topology_properties().watches else { return false };
+    scenario.faults.iter().any(|fault| fault.implementation().affects_observers(&cluster))
+        && groups.iter().any(|group| !special_groups(scenario, &group.observers).is_empty())
+        && scenario.other_timeouts().iter().any(|(timeout, _)| *timeout == OtherTimeout::Takeover)
 }
 
-/// The groups of members that have other links or other disturbances than the rest.
-fn special_groups(scenario: &Scenario) -> Vec<Group> {
+fn do_members_differ(scenario: &Scenario) -> bool {
     let cluster = scenario.cluster();
+    // Only `every` chooses the random nodes again.
+    let stays_with_random_nodes = |fault: &FaultConfig| {
+        fault.fixed_period().is_none()
+            && fault
+                .nodes()
+                .is_some_and(|nodes| nodes.is_random() && nodes.size(&cluster) < cluster.members)
+    };
+    disturbances(scenario).any(stays_with_random_nodes)
+        || !special_groups(scenario, &cluster.range(NodeRole::Member)).is_empty()
+}
+
+/// The special groups that contain some of these nodes, but not all.
+fn special_groups(scenario: &Scenario, nodes: &Range<u32>) -> Vec<Group> {
     let network = &scenario.network;
     let mut groups = Vec::new();
-    for link in &network.links {
+    for link in network.links.iter().filter(|link| is_unusual(&link.delivery, scenario)) {
         groups.extend([link.from.ranges(), link.to.ranges()]);
     }
-    if network.between_regions.is_some() {
+    if network.between_regions.as_ref().is_some_and(|link| is_unusual(link, scenario))
+        && !are_regions_alike(scenario)
+    {
         groups.extend(network.regions.iter().map(|region| region.machines.clone()));
     }
-    for fault in scenario.faults.iter().filter(|fault| !fault.stops_nodes()) {
+    for fault in disturbances(scenario) {
         groups.extend(fault.nodes().map(|target| target.fixed_set().to_vec()));
-        for links in fault.affected_links(cluster).unwrap_or_default() {
+        for links in fault.affected_links(scenario.cluster()).unwrap_or_default() {
             groups.extend([links.senders, links.receivers]);
         }
     }
-    groups.retain(|group| (1..cluster.members).contains(&count_members(group, cluster.members)));
-    groups
+    let parts = groups.iter().map(|group| part_within(group, nodes));
+    parts.filter(|part| (1..nodes.end - nodes.start).contains(&size(part))).collect()
 }
 
-fn count_members(group: &[Range<u32>], members: u32) -> u32 {
-    group.iter().map(|range| range.end.min(members).saturating_sub(range.start)).sum()
+fn disturbances(scenario: &Scenario) -> impl Iterator<Item = &FaultConfig> {
+    scenario.faults.iter().filter(|fault| !fault.stops_nodes() && !scenario.has_no_effect(fault))
 }
 
-fn intersection(first: &[Range<u32>], second: &[Range<u32>]) -> Group {
-    let pairs = first.iter().flat_map(|one| second.iter().map(move |other| (one, other)));
-    pairs.map(|(one, other)| one.start.max(other.start)..one.end.min(other.end)).collect()
+/// Whether a link can cause more or fewer false positives than the usual one.
+fn is_unusual(link: &DeliveryConfig, scenario: &Scenario) -> bool {
+    let usual = &scenario.network.default;
+    let extra_s = link.latency.quantile(RARE_LATENCY) - usual.latency.quantile(RARE_LATENCY);
+    (link.loss, link.bursts, link.is_tcp()) != (usual.loss, usual.bursts, usual.is_tcp())
+        || extra_s.abs() > negligible_delay(scenario).seconds()
+}
+
+/// In regions of equal size without monitors, no member is better placed than another.
+fn are_regions_alike(scenario: &Scenario) -> bool {
+    let regions = &scenario.network.regions;
+    scenario.cluster().non_members() == 0
+        && regions.iter().all(|region| size(&region.machines) == size(&regions[0].machines))
+}
+
+fn part_within(group: &[Range<u32>], nodes: &Range<u32>) -> Group {
+    let parts = group.iter().map(|range| range.start.max(nodes.start)..range.end.min(nodes.end));
+    parts.filter(|part| !part.is_empty()).collect()
+}
+
+fn size(group: &[Range<u32>]) -> u32 {
+    group.iter().map(|range| range.end - range.start).sum()
 }

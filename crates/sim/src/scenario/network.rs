@@ -116,7 +116,7 @@ hbsim_base::table! {
         /// The nodes at the receiving end of the links.
         pub(super) to: NodeSet = required("m0"),
         #[serde(flatten)]
-        delivery: DeliveryConfig,
+        pub(super) delivery: DeliveryConfig,
     }
 }
 

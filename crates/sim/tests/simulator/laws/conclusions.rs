@@ -105,6 +105,15 @@ fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
     let bad_link = "network.links=[{from='n0',to='m0',loss=0.6}]";
     let bad_links = "network.links=[{from='n0..n3',to='m0',loss=0.6}]";
     let loss = "network.loss=0.6";
+    let regions = "cluster={regions={a=1,b=1,c=1}}";
+    let standby = "topology={kind='centralized',interval='1s',monitors=2,redundancy='standby'}";
+    let with_restarts = [
+        "network.loss=0.3",
+        "cluster.heartbeats_by=application",
+        "actions.restart={after='1s',takes='1s'}",
+    ];
+    let rare_pauses = "{ kind = 'pause', nodes = 'each', mtbf = '5m', for = '8s' }";
+    let crashing_monitor = "{ kind = 'crash', nodes = 'm0', mtbf = '3m', for = '20s' }";
     let endless_pause = "{ kind = 'pause', nodes = 'each', at = '0s' },
         { kind = 'crash', nodes = 'each', mtbf = '1m', for = '1s' }";
     for (faults, changes, has_rate) in [
@@ -116,9 +125,15 @@ fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
         ("{ kind = 'crash', nodes = 'n0', at = '3m', for = '20s' }", &[bad_link], true),
         ("{ kind = 'crash', nodes = 'n0', at = '3m' }", &[loss], true),
         ("{ kind = 'hang', nodes = 'each', at = '3m' }", &[loss], false),
+        ("{ kind = 'hang', nodes = 'n0', at = '3m' }", &with_restarts, true),
         (endless_pause, &[], false),
         ("", &[LEASE, bad_links], false),
         ("", &[LEASE, "network.loss=0.3"], true),
+        ("{ kind = 'degrade', nodes = 'random:4', loss = 0.5, at = '0s' }", &[LEASE], false),
+        (rare_pauses, &[LEASE, regions, "network.between_regions.latency=2ms"], true),
+        ("", &[bad_link, "actions.fence={after='1s'}"], false),
+        (crashing_monitor, &[bad_link, standby], false),
+        (crashing_monitor, &[loss, standby], true),
     ] {
         let results = five_nodes(faults, &[changes, &["replications=3"]].concat());
         assert!(results.total(FalsePositives) > 0.0, "{faults} with {changes:?}");
