@@ -22,18 +22,22 @@ const EXPERIMENTS: [(&str, u32); 9] = [
     ),
     ("run cliffs.toml --set detector=percentile", 2_000),
     (
-        "run cliffs.toml --set topology=centralized --set clients={rate='10000/s',capacity='10/s',backlog=100}",
+        "run cliffs.toml --set topology=centralized --set clients={rate='LOAD/s',capacity='10/s',backlog=100}",
         2_000,
     ),
 ];
 const QUICK_NODES: u32 = 50;
+/// `LOAD` stands for so many requests per node, which is half of its capacity.
+const LOAD_PER_NODE: u32 = 5;
 
 pub fn compare(effort: Effort) -> Result<(), Failure> {
     let hbsim = build_hbsim()?;
     println!("## Experiments: processor time and peak memory\n");
     println!("| command | nodes | seconds | MB |\n|---|---:|---:|---:|");
     for (arguments, nodes) in EXPERIMENTS {
-        let nodes = if effort.quick { QUICK_NODES } else { nodes }.to_string();
+        let nodes = if effort.quick { QUICK_NODES } else { nodes };
+        let arguments = arguments.replace("LOAD", &(LOAD_PER_NODE * nodes).to_string());
+        let nodes = nodes.to_string();
         let options = ["--nodes", &nodes, "--threads", "1", "--format", "json", "--quiet"];
         let Measured { user_s, peak_bytes, .. } = measured(
             Command::new(&hbsim).current_dir(folder()).args(arguments.split(' ')).args(options),
