@@ -407,8 +407,9 @@ impl Generated {
             members.div_ceil(2),
             members / 2
         );
-        let mut generated =
-            plain.changed(&["cluster.nodes"], &regions).expect("it has the same nodes");
+        // If it has these regions already, a fault of one of them may only be valid at its old size.
+        let mut generated = plain.changed(&["cluster.nodes"], &regions).unwrap_or(plain);
+        assert_eq!(generated.scenario.network.regions.len(), 2, "seed {seed}");
         Choices::new(seed, MACHINES_STREAM).add_some(
             &mut generated,
             OF_MACHINES,
