@@ -25,7 +25,9 @@ use hbsim_engine::protocol::{FaultEvent, RandomStreams};
 use hbsim_engine::simulation::{EngineOutput, Footprint, RestartPolicy, RunDetails, RunSetup};
 use hbsim_engine::topologies::own::ProtocolFailure;
 
-use crate::scenario::{Affected, Scenario, can_leader_settle, changes_for_good, possible_bursts};
+use crate::scenario::{
+    Affected, Scenario, can_leader_settle, changes_for_good, possible_bursts, runs_to_even_out,
+};
 
 /// Simulates one run, and returns what is kept of it; `None` if it was stopped.
 pub fn run_alone(scenario: &Scenario, run: u32, control: &RunControl) -> Option<RunRecord> {
@@ -354,6 +356,7 @@ fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
         unsteady_cluster: loses_some_observers
             || scenario.settles_late()
             || changes_for_good(scenario),
+        runs_to_even_out: runs_to_even_out(scenario),
         leader_can_settle: can_leader_settle(scenario),
         longest_period: periods.max().unwrap_or_default(),
         members_observe: cluster.non_members() == 0,

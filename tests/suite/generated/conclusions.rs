@@ -106,13 +106,21 @@ fn a_rate_is_a_rate() {
             let limit = |end| table.first().number(&format!("false_positives_per_node_day_{end}"));
             Some(limit("low")?..limit("high")?)
         };
-        let Some(short) = limits("duration = '5m'\nreplications = 20") else { return false };
+        let many = limits("duration = '5m'\nreplications = 20");
+        // So few runs cannot show a trend, so the settings must reveal it.
+        let few = limits("duration = '5m'\nreplications = 3");
+        if many.is_none() && few.is_none() {
+            return false;
+        }
         let Some(long) = limits("duration = '30m'\nreplications = 10") else { return false };
-        assert!(
-            short.start <= RATE_FACTOR * long.end && long.start <= RATE_FACTOR * short.end,
-            "{short:?} in short runs, {long:?} in long ones"
-        );
-        true
+        for (runs, short) in [("many", &many), ("few", &few)] {
+            let Some(short) = short else { continue };
+            assert!(
+                short.start <= RATE_FACTOR * long.end && long.start <= RATE_FACTOR * short.end,
+                "{short:?} in {runs} short runs, {long:?} in long ones"
+            );
+        }
+        many.is_some()
     });
     assert!(10 * had_rate.iter().filter(|had| **had).count() >= had_rate.len());
 }

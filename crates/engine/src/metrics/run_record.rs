@@ -67,6 +67,9 @@ pub struct PossibleEvents {
     /// For a notable part of the time, some monitors are down, the detector has not settled, or
     /// other members are at risk than later.
     pub unsteady_cluster: bool,
+    /// With fewer runs, chance decides whether failures hit the members that have most of the false
+    /// positives.
+    pub runs_to_even_out: u32,
     /// Some members keep the role of the leader more easily than others.
     pub leader_can_settle: bool,
     /// The longest period of a fault that recurs at fixed times.

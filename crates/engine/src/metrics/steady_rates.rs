@@ -32,6 +32,9 @@ pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
     if false_positives == 0.0 {
         return true;
     }
+    if runs.len() < possible.runs_to_even_out as usize {
+        return false;
+    }
 
     // A first leader with a bad link is replaced once, however long the run is.
     if possible.leader_can_settle && runs.len() as f64 > RATE_TOLERANCE * false_positives {

@@ -19,13 +19,15 @@ type Group = Vec<Range<u32>>;
 /// Longer latencies are too rare to show in a usual run.
 const RARE_LATENCY: f64 = 0.999_999;
 
+/// A confidence interval only covers what the runs contain. What is expected so often in them is
+/// missing in fewer than one of a hundred experiments.
+const OFTEN_ENOUGH: f64 = 5.0;
+
 pub(crate) fn changes_for_good(scenario: &Scenario) -> bool {
     let mut failures = scenario.unsteady_faults().filter(|fault| fault.stops_nodes());
-    let fences_for_good =
-        scenario.restart_policy().is_some_and(|restart| restart.takes >= scenario.duration);
     failures.any(|failure| changes_who_is_at_risk(failure, scenario))
         || scenario.faults.iter().any(|fault| is_cured_for_good(fault, scenario))
-        || (fences_for_good && do_members_differ(scenario))
+        || (are_restarts_slow(scenario) && do_members_differ(scenario))
         || can_unlike_standby_take_over(scenario)
 }
 
@@ -34,11 +36,54 @@ pub(crate) fn can_leader_settle(scenario: &Scenario) -> bool {
     scenario.topology_properties().elects_leader && do_members_differ(scenario)
 }
 
+/// How many runs it takes until failures have hit all special groups about equally.
+///
+/// If four random nodes of five crash, three runs may never spare the one with the bad link.
+pub(crate) fn runs_to_even_out(scenario: &Scenario) -> u32 {
+    let Some(group_size) = smallest_group(scenario) else { return 0 };
+    let failures = scenario.unsteady_faults().filter(|fault| fault.stops_nodes());
+    let chances = failures.filter_map(|failure| chance_of_rarer_fate(failure, scenario));
+    let runs = chances.map(|chance| OFTEN_ENOUGH / (chance * f64::from(group_size)));
+    runs.fold(0.0, f64::max).round() as u32
+}
+
+/// The chance that a failure hits a given member or that it spares it, whichever is lower. `None`
+/// if the failure is too small to change a rate.
+fn chance_of_rarer_fate(failure: &FaultConfig, scenario: &Scenario) -> Option<f64> {
+    let cluster = scenario.cluster();
+    let target = failure.nodes()?;
+    let chosen = if target.is_fixed_set() {
+        size(&part_within(target.fixed_set(), &cluster.range(NodeRole::Member)))
+    } else {
+        target.size(&cluster).min(cluster.members)
+    };
+    let share_chosen = f64::from(chosen) / f64::from(cluster.members);
+    let period = failure.timing().and_then(|timing| timing.period());
+    let occurrences = period.map_or(1.0, |period| scenario.duration.seconds() / period.seconds());
+    let hits = share_chosen * occurrences;
+
+    if hits * share_of_time(failure, scenario) <= RATE_TOLERANCE {
+        None
+    } else if chosen == cluster.members {
+        Some(hits.min(1.0))
+    } else {
+        Some(hits.min(1.0 - share_chosen))
+    }
+}
+
+/// A node with many false positives is up at the start, but later spends most of its time on
+/// restarts. Only a run that has room for many restarts evens that out.
+fn are_restarts_slow(scenario: &Scenario) -> bool {
+    scenario.restart_policy().is_some_and(|restart| {
+        let away_s = restart.takes.seconds() + scenario.time_to_start().seconds();
+        away_s > RATE_TOLERANCE * (scenario.duration - scenario.warmup).seconds()
+    })
+}
+
 fn changes_who_is_at_risk(failure: &FaultConfig, scenario: &Scenario) -> bool {
     let cluster = scenario.cluster();
     let Some(target) = failure.nodes() else { return false };
-    let measured_s = (scenario.duration - scenario.warmup).seconds();
-    let share_of_time = length_s(failure, scenario).min(measured_s) / measured_s;
+    let share_of_time = share_of_time(failure, scenario);
     let is_notable =
         |lost: u32, of: u32| share_of_time * f64::from(lost) > RATE_TOLERANCE * f64::from(of);
 
@@ -48,7 +93,7 @@ fn changes_who_is_at_risk(failure: &FaultConfig, scenario: &Scenario) -> bool {
         return true;
     }
 
-    // A failure of random nodes takes the same share of each group, so only named ones matter.
+    // After `runs_to_even_out`, a failure of random nodes has taken the same share of each group.
     let members = cluster.range(NodeRole::Member);
     let lost = part_within(target.fixed_set(), &members);
     special_groups(scenario, &members).iter().any(|group| {
@@ -57,6 +102,12 @@ fn changes_who_is_at_risk(failure: &FaultConfig, scenario: &Scenario) -> bool {
         is_notable(lost_inside, size(group))
             || is_notable(lost_outside, cluster.members - size(group))
     })
+}
+
+/// The length of a failure, as a share of the measured time.
+fn share_of_time(failure: &FaultConfig, scenario: &Scenario) -> f64 {
+    let measured_s = (scenario.duration - scenario.warmup).seconds();
+    length_s(failure, scenario).min(measured_s) / measured_s
 }
 
 /// About how long a failure lasts, in seconds.
@@ -95,16 +146,22 @@ fn can_unlike_standby_take_over(scenario: &Scenario) -> bool {
 }
 
 fn do_members_differ(scenario: &Scenario) -> bool {
+    smallest_group(scenario).is_some()
+}
+
+/// The fewest members that differ from the rest. `None` if all are alike.
+fn smallest_group(scenario: &Scenario) -> Option<u32> {
     let cluster = scenario.cluster();
+    let named = special_groups(scenario, &cluster.range(NodeRole::Member));
+    let mut sizes = Vec::from_iter(named.iter().map(|group| size(group)));
+
     // Only `every` chooses the random nodes again.
-    let stays_with_random_nodes = |fault: &FaultConfig| {
-        fault.fixed_period().is_none()
-            && fault
-                .nodes()
-                .is_some_and(|nodes| nodes.is_random() && nodes.size(&cluster) < cluster.members)
-    };
-    disturbances(scenario).any(stays_with_random_nodes)
-        || !special_groups(scenario, &cluster.range(NodeRole::Member)).is_empty()
+    for fault in disturbances(scenario).filter(|fault| fault.fixed_period().is_none()) {
+        let random = fault.nodes().filter(|nodes| nodes.is_random());
+        sizes.extend(random.map(|nodes| nodes.size(&cluster)));
+    }
+    sizes.retain(|size| (1..cluster.members).contains(size));
+    sizes.into_iter().map(|size| size.min(cluster.members - size)).min()
 }
 
 /// The special groups that contain some of these nodes, but not all.

@@ -106,6 +106,8 @@ fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
     let bad_links = "network.links=[{from='n0..n3',to='m0',loss=0.6}]";
     let loss = "network.loss=0.6";
     let regions = "cluster={regions={a=1,b=1,c=1}}";
+    let raft = "topology={kind='leader',interval='1s',election_timeout=['3s','6s']}";
+    let lossy_regions = "network.between_regions.loss=0.01";
     let standby = "topology={kind='centralized',interval='1s',monitors=2,redundancy='standby'}";
     let with_restarts = [
         "network.loss=0.3",
@@ -131,7 +133,11 @@ fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
         ("", &[LEASE, "network.loss=0.3"], true),
         ("{ kind = 'degrade', nodes = 'random:4', loss = 0.5, at = '0s' }", &[LEASE], false),
         (rare_pauses, &[LEASE, regions, "network.between_regions.latency=2ms"], true),
+        (rare_pauses, &[raft, regions, lossy_regions], true),
+        (rare_pauses, &[raft, "cluster={regions={a=2,b=1}}", lossy_regions], false),
         ("", &[bad_link, "actions.fence={after='1s'}"], false),
+        ("", &[bad_link, "actions.restart={after='1s',takes='8m'}"], false),
+        ("", &[bad_link, "actions.restart={after='1s',takes='5s'}"], true),
         (crashing_monitor, &[bad_link, standby], false),
         (crashing_monitor, &[loss, standby], true),
     ] {
@@ -139,6 +145,32 @@ fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
         assert!(results.total(FalsePositives) > 0.0, "{faults} with {changes:?}");
         let rate = results.value(FalsePositivesPerNodeDay);
         assert_eq!(rate.is_some(), has_rate, "{faults} with {changes:?}");
+    }
+}
+
+#[test]
+fn there_is_no_rate_while_chance_decides_whether_the_bad_node_fails() {
+    let most_crash = "nodes = 'random:4', at = '3m'";
+    for (bad_nodes, crash, runs, has_rate) in [
+        ("n0", most_crash, 3, false),
+        ("n0", most_crash, 25, true),
+        ("each", most_crash, 3, true),
+        ("n0", "nodes = 'random:1', at = '3m'", 3, false),
+        ("n0", "nodes = 'random:4', at = '3m', for = '20s'", 3, true),
+        ("n0", "nodes = 'each', mtbf = '20m'", 3, false),
+        ("n0", "nodes = 'each', mtbf = '1d'", 3, true),
+        ("n0", "nodes = 'm0', at = '8m'", 3, true),
+        ("random:1", "nodes = 'n0..n3', at = '3m'", 3, false),
+        ("random:1", "nodes = 'n0..n3', at = '3m'", 25, true),
+    ] {
+        let faults = format!(
+            "{{ kind = 'degrade', nodes = '{bad_nodes}', loss = 0.6, at = '0s' }},
+            {{ kind = 'crash', {crash} }}"
+        );
+        let results = five_nodes(&faults, &[&format!("replications={runs}")]);
+        assert!(results.total(FalsePositives) > 0.0, "{faults}");
+        let rate = results.value(FalsePositivesPerNodeDay);
+        assert_eq!(rate.is_some(), has_rate, "{faults} in {runs} runs");
     }
 }
 
