@@ -42,15 +42,16 @@ pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
     }
 
     // Crashes are mostly harmless, because rates only count the time in which a node is up. But a
-    // node that comes back can be declared dead before its first heartbeat, or by old news.
-    let after_restarts = sum(|run| {
+    // node that comes back can be declared dead before its first heartbeat, or by old news. And a
+    // single crash can decide whether a queue overflows.
+    let affected_by_failures = sum(|run| {
         let of = |cause| run.outcome.false_positives_by_cause[cause as usize] as f64;
-        of(Cause::StartUp) + of(Cause::ReportedByOther)
+        of(Cause::StartUp) + of(Cause::ReportedByOther) + of(Cause::Overload)
     });
-    // And without some of its observers, a cluster makes other mistakes.
+    // The settings do not tell how many nodes the restarts take away.
     let share_down = 1.0 - sum(RunRecord::node_s) / (nodes * sum(|run| run.counted_s));
-    let do_failures_matter = after_restarts > RATE_TOLERANCE * false_positives
-        || (possible.members_observe && share_down > RATE_TOLERANCE);
+    let do_failures_matter = affected_by_failures > RATE_TOLERANCE * false_positives
+        || (possible.members_interact && share_down > RATE_TOLERANCE);
     !(possible.unsteady_cluster || (possible.unsteady_failures && do_failures_matter))
 }
 

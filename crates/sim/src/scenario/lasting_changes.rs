@@ -42,33 +42,47 @@ pub(crate) fn can_leader_settle(scenario: &Scenario) -> bool {
 pub(crate) fn runs_to_even_out(scenario: &Scenario) -> u32 {
     let Some(group_size) = smallest_group(scenario) else { return 0 };
     let failures = scenario.unsteady_faults().filter(|fault| fault.stops_nodes());
-    let chances = failures.filter_map(|failure| chance_of_rarer_fate(failure, scenario));
+    let large = failures.filter(|failure| is_large(failure, scenario));
+    let chances = large.map(|failure| chance_of_rarer_fate(failure, scenario));
     let runs = chances.map(|chance| OFTEN_ENOUGH / (chance * f64::from(group_size)));
     runs.fold(0.0, f64::max).round() as u32
 }
 
-/// The chance that a failure hits a given member or that it spares it, whichever is lower. `None`
-/// if the failure is too small to change a rate.
-fn chance_of_rarer_fate(failure: &FaultConfig, scenario: &Scenario) -> Option<f64> {
+/// Whether the false positives of a member depend on how many others are up: they observe it, take
+/// some of its requests, or count for the same limit on verdicts.
+pub(crate) fn do_members_interact(scenario: &Scenario) -> bool {
+    scenario.cluster().non_members() == 0 || scenario.load().is_some() || scenario.limits_verdicts()
+}
+
+/// Whether a failure takes away a notable share of the members for long. Its start does not matter,
+/// because a longer run would consist of what comes after it.
+fn is_large(failure: &FaultConfig, scenario: &Scenario) -> bool {
+    hits_per_member(failure, scenario) * share_of_time(failure, scenario) > RATE_TOLERANCE
+}
+
+/// The chance that a failure hits a given member or that it spares it, whichever is lower.
+fn chance_of_rarer_fate(failure: &FaultConfig, scenario: &Scenario) -> f64 {
+    let hit = hits_per_member(failure, scenario).min(1.0);
+    let spared = 1.0 - share_of_members(failure, scenario);
+    if spared > 0.0 { hit.min(spared) } else { hit }
+}
+
+/// How often a failure is expected to hit the average member in a run.
+fn hits_per_member(failure: &FaultConfig, scenario: &Scenario) -> f64 {
+    let period = failure.timing().and_then(|timing| timing.period());
+    let occurrences = period.map_or(1.0, |period| scenario.duration.seconds() / period.seconds());
+    share_of_members(failure, scenario) * occurrences
+}
+
+fn share_of_members(failure: &FaultConfig, scenario: &Scenario) -> f64 {
     let cluster = scenario.cluster();
-    let target = failure.nodes()?;
+    let Some(target) = failure.nodes() else { return 0.0 };
     let chosen = if target.is_fixed_set() {
         size(&part_within(target.fixed_set(), &cluster.range(NodeRole::Member)))
     } else {
         target.size(&cluster).min(cluster.members)
     };
-    let share_chosen = f64::from(chosen) / f64::from(cluster.members);
-    let period = failure.timing().and_then(|timing| timing.period());
-    let occurrences = period.map_or(1.0, |period| scenario.duration.seconds() / period.seconds());
-    let hits = share_chosen * occurrences;
-
-    if hits * share_of_time(failure, scenario) <= RATE_TOLERANCE {
-        None
-    } else if chosen == cluster.members {
-        Some(hits.min(1.0))
-    } else {
-        Some(hits.min(1.0 - share_chosen))
-    }
+    f64::from(chosen) / f64::from(cluster.members)
 }
 
 /// A node with many false positives is up at the start, but later spends most of its time on
@@ -86,6 +100,10 @@ fn changes_who_is_at_risk(failure: &FaultConfig, scenario: &Scenario) -> bool {
     let share_of_time = share_of_time(failure, scenario);
     let is_notable =
         |lost: u32, of: u32| share_of_time * f64::from(lost) > RATE_TOLERANCE * f64::from(of);
+
+    if do_members_interact(scenario) && is_large(failure, scenario) {
+        return true;
+    }
 
     // The time of a hung node counts for the rates, although it cannot have a false positive.
     if matches!(failure, FaultConfig::Hang(_)) && is_notable(target.size(&cluster), cluster.members)

@@ -175,6 +175,31 @@ fn there_is_no_rate_while_chance_decides_whether_the_bad_node_fails() {
 }
 
 #[test]
+fn a_crash_leaves_no_rate_if_the_other_members_feel_it() {
+    let loss = "network.loss=0.5";
+    let slow_monitor = "{ kind = 'slow', nodes = 'm0', at = '0s', \
+        added_delay = { kind = 'exponential', mean = '450ms' } }";
+    let load =
+        ["cluster.heartbeats_by=application", "clients={rate='30/s',capacity='10/s',backlog=100}"];
+    for (fault, changes, has_rate) in [
+        ("", &[loss][..], true),
+        ("", &[loss, "cluster.capacity={per_message='1ms'}"], true),
+        ("", &[loss, GOSSIP], false),
+        ("", &[loss, "verdict.limit={alarm=0.55}"], false),
+        ("", &load, false),
+        (slow_monitor, &[], false),
+    ] {
+        for at in ["5m", "560s"] {
+            let faults = format!("{{ kind = 'crash', nodes = 'n0..n2', at = '{at}' }}, {fault}");
+            let results = five_nodes(&faults, &[changes, &["replications=3"]].concat());
+            assert!(results.total(FalsePositives) > 0.0, "{faults} with {changes:?}");
+            let rate = results.value(FalsePositivesPerNodeDay);
+            assert_eq!(rate.is_some(), has_rate, "{faults} with {changes:?}");
+        }
+    }
+}
+
+#[test]
 fn a_crash_between_two_reports_is_not_missed() {
     let topology = "topology={kind='hierarchical',uplink={interval='30s',report='periodic'}}";
     let results =
