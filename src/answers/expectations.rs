@@ -235,8 +235,8 @@ fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
     let is_rate = matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));
     let is_by_cause = CAUSES.iter().any(|cause| cause.metric == metric);
     if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
-        "the rate may change in a longer run: let all faults recur and use a longer duration, \
-         or set an expectation for false_positives_per_run"
+        "the rate may change in a longer run: set an expectation for false_positives_per_run, \
+         or see \"When there is a rate\" in the reference of the metrics"
     } else if is_detection_time(metric)
         && summary.estimates.total(Metric::AlreadyDead) > 0.0
         && summary.estimates.total(Metric::AlreadyDead) == summary.estimates.total(Metric::Crashes)

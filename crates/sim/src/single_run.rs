@@ -26,8 +26,7 @@ use hbsim_engine::simulation::{EngineOutput, Footprint, RestartPolicy, RunDetail
 use hbsim_engine::topologies::own::ProtocolFailure;
 
 use crate::scenario::{
-    Affected, Scenario, can_leader_settle, changes_for_good, do_members_interact, possible_bursts,
-    runs_to_even_out,
+    Affected, Scenario, can_leader_settle, changes_for_good, possible_bursts, runs_to_even_out,
 };
 
 /// Simulates one run, and returns what is kept of it; `None` if it was stopped.
@@ -360,7 +359,7 @@ fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
         runs_to_even_out: runs_to_even_out(scenario),
         leader_can_settle: can_leader_settle(scenario),
         longest_period: periods.max().unwrap_or_default(),
-        members_interact: do_members_interact(scenario),
+        members_observe: cluster.non_members() == 0,
         stands_for_long_term: scenario.clients.is_some() && scenario.shows_long_term(),
         bursts: possible_bursts(scenario),
     };

@@ -74,8 +74,8 @@ pub struct PossibleEvents {
     pub leader_can_settle: bool,
     /// The longest period of a fault that recurs at fixed times.
     pub longest_period: Span,
-    /// The false positives of a member depend on how many others are up.
-    pub members_interact: bool,
+    /// The members are each other's observers.
+    pub members_observe: bool,
     /// The faults that clients experience in the runs are typical of a month.
     pub stands_for_long_term: bool,
     /// Random faults can cause many false positives at once.

@@ -48,10 +48,10 @@ pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
         let of = |cause| run.outcome.false_positives_by_cause[cause as usize] as f64;
         of(Cause::StartUp) + of(Cause::ReportedByOther) + of(Cause::Overload)
     });
-    // The settings do not tell how many nodes the restarts take away.
+    // Restarts can take many observers away, which no setting tells.
     let share_down = 1.0 - sum(RunRecord::node_s) / (nodes * sum(|run| run.counted_s));
     let do_failures_matter = affected_by_failures > RATE_TOLERANCE * false_positives
-        || (possible.members_interact && share_down > RATE_TOLERANCE);
+        || (possible.members_observe && share_down > RATE_TOLERANCE);
     !(possible.unsteady_cluster || (possible.unsteady_failures && do_failures_matter))
 }
 

@@ -25,9 +25,10 @@ const OFTEN_ENOUGH: f64 = 5.0;
 
 pub(crate) fn changes_for_good(scenario: &Scenario) -> bool {
     let mut failures = scenario.unsteady_faults().filter(|fault| fault.stops_nodes());
+    let do_restarts_matter = do_members_differ(scenario) || scenario.limits_verdicts();
     failures.any(|failure| changes_who_is_at_risk(failure, scenario))
         || scenario.faults.iter().any(|fault| is_cured_for_good(fault, scenario))
-        || (are_restarts_slow(scenario) && do_members_differ(scenario))
+        || (do_restarts_matter && are_restarts_slow(scenario))
         || can_unlike_standby_take_over(scenario)
 }
 
@@ -50,7 +51,7 @@ pub(crate) fn runs_to_even_out(scenario: &Scenario) -> u32 {
 
 /// Whether the false positives of a member depend on how many others are up: they observe it, take
 /// some of its requests, or count for the same limit on verdicts.
-pub(crate) fn do_members_interact(scenario: &Scenario) -> bool {
+fn do_members_interact(scenario: &Scenario) -> bool {
     scenario.cluster().non_members() == 0 || scenario.load().is_some() || scenario.limits_verdicts()
 }
 
@@ -71,7 +72,9 @@ fn chance_of_rarer_fate(failure: &FaultConfig, scenario: &Scenario) -> f64 {
 fn hits_per_member(failure: &FaultConfig, scenario: &Scenario) -> f64 {
     let period = failure.timing().and_then(|timing| timing.period());
     let occurrences = period.map_or(1.0, |period| scenario.duration.seconds() / period.seconds());
-    share_of_members(failure, scenario) * occurrences
+    // However long its period is, a fault at fixed times first starts within the run.
+    let certain = if failure.fixed_period().is_some() { 1.0 } else { 0.0 };
+    share_of_members(failure, scenario) * occurrences.max(certain)
 }
 
 fn share_of_members(failure: &FaultConfig, scenario: &Scenario) -> f64 {

@@ -107,6 +107,7 @@ fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
     let loss = "network.loss=0.6";
     let regions = "cluster={regions={a=1,b=1,c=1}}";
     let raft = "topology={kind='leader',interval='1s',election_timeout=['3s','6s']}";
+    let limit = "verdict.limit={alarm=0.55}";
     let lossy_regions = "network.between_regions.loss=0.01";
     let standby = "topology={kind='centralized',interval='1s',monitors=2,redundancy='standby'}";
     let with_restarts = [
@@ -138,6 +139,8 @@ fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
         ("", &[bad_link, "actions.fence={after='1s'}"], false),
         ("", &[bad_link, "actions.restart={after='1s',takes='8m'}"], false),
         ("", &[bad_link, "actions.restart={after='1s',takes='5s'}"], true),
+        ("", &["network.loss=0.3", limit, "actions.restart={takes='20s'}"], true),
+        ("", &["network.loss=0.3", limit, "actions.restart={takes='8m'}"], false),
         (crashing_monitor, &[bad_link, standby], false),
         (crashing_monitor, &[loss, standby], true),
     ] {
@@ -157,6 +160,7 @@ fn there_is_no_rate_while_chance_decides_whether_the_bad_node_fails() {
         ("each", most_crash, 3, true),
         ("n0", "nodes = 'random:1', at = '3m'", 3, false),
         ("n0", "nodes = 'random:4', at = '3m', for = '20s'", 3, true),
+        ("n0", "nodes = 'random:4', at = '1m', every = '1d', for = '2h'", 3, false),
         ("n0", "nodes = 'each', mtbf = '20m'", 3, false),
         ("n0", "nodes = 'each', mtbf = '1d'", 3, true),
         ("n0", "nodes = 'm0', at = '8m'", 3, true),
