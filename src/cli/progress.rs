@@ -166,7 +166,7 @@ fn table_so_far(so_far: AnswerSoFar) -> Report {
     let runs = counted(so_far.runs.into(), "run");
     let mut blocks = vec![Block::Paragraph(format!(
         "So far, from {runs}. Ctrl-C stops here. {}",
-        so_far.missing_settings_text()
+        so_far.missing_parts_text()
     ))];
     let overview = so_far.report.overview.into_iter();
     blocks.extend(overview.filter(|block| matches!(block, Block::Table(_) | Block::Facts(_))));

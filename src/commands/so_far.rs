@@ -25,6 +25,7 @@ pub(crate) struct AnswerSoFar {
     is_repeatable: bool,
     /// The names of the settings without a finished run.
     unfinished: Vec<String>,
+    lacks_worst_node: bool,
 }
 
 impl AnswerSoFar {
@@ -68,7 +69,13 @@ impl AnswerSoFar {
             ..Workspace::new(session)
         };
         let report = shortened.execute(&mut workspace).ok()?;
-        Some(AnswerSoFar { report, runs, is_repeatable, unfinished: workspace.unfinished? })
+        Some(AnswerSoFar {
+            report,
+            runs,
+            is_repeatable,
+            unfinished: workspace.unfinished?,
+            lacks_worst_node: workspace.lacks_worst_node,
+        })
     }
 
     /// Says after Ctrl-C which runs the report has.
@@ -79,21 +86,26 @@ impl AnswerSoFar {
         } else {
             "settings with fewer runs are complete".to_owned()
         };
-        let missing = self.missing_settings_text();
+        let missing = self.missing_parts_text();
         format!("Interrupted after {runs}; {repetition}. {missing}").trim_end().to_owned()
     }
 
-    /// A sentence about the settings that the report lacks; empty if it has all.
-    pub(crate) fn missing_settings_text(&self) -> String {
-        if self.unfinished.is_empty() {
-            return String::new();
-        }
+    /// Says what the report lacks, apart from further runs; empty if it lacks nothing else.
+    pub(crate) fn missing_parts_text(&self) -> String {
         let mut names = self.unfinished.clone();
         if names.len() > MAX_NAMES {
             let others = names.drain(MAX_NAMES..).count();
             names.push(counted(others as f64, "other setting"));
         }
-        format!("There is no finished run of {}.", list_text(&names))
+
+        let mut sentences = Vec::new();
+        if !names.is_empty() {
+            sentences.push(format!("There is no finished run of {}.", list_text(&names)));
+        }
+        if self.lacks_worst_node {
+            sentences.push("The search for the worst node to lose is not finished.".to_owned());
+        }
+        sentences.join(" ")
     }
 }
 

@@ -154,6 +154,7 @@ impl TopologiesCommand {
             let scenario = &variant.scenario;
             let id = RunId { combination: cell, run: TRIALS_RUN_NUMBER };
             let worst_node = if workspace.is_answer_so_far() && !workspace.journal.contains(id) {
+                workspace.lacks_worst_node = true;
                 None
             } else {
                 workspace.trials(id, scenario, |workers| worst_dead_node(scenario, workers))?

@@ -32,6 +32,8 @@ pub(crate) struct Workspace {
     pub is_read_only: bool,
     /// `Some` only for an answer so far. It collects the names of the settings that lack runs.
     pub unfinished: Option<Vec<String>>,
+    /// Whether an answer so far has a topology whose trials for the worst node are not finished.
+    pub lacks_worst_node: bool,
     pub detail: Detail,
     /// The metrics that the user has chosen. Without any, reports have their usual ones.
     pub shown_metrics: Vec<Metric>,
@@ -67,6 +69,7 @@ impl Workspace {
             journal: Journal::in_memory(),
             is_read_only: false,
             unfinished: None,
+            lacks_worst_node: false,
             detail: Detail::Everything,
             shown_metrics: Vec::new(),
             folder: None,

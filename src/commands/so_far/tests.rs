@@ -83,7 +83,7 @@ fn each_row_is_that_of_a_plain_job_and_the_others_are_named() {
         let answers = answers_so_far(request);
         assert_eq!(BTreeSet::from_iter(answers.iter().map(|one| one.runs)), [1, 2, 3, 4].into());
 
-        for AnswerSoFar { report, runs, unfinished, is_repeatable } in answers {
+        for AnswerSoFar { report, runs, unfinished, is_repeatable, .. } in answers {
             assert!(is_repeatable);
             let plain = Session::new().answer(&requests(Some(runs))[number]).expect("it is valid");
             let plain = without_unfinished_trials(plain, &report);
@@ -98,6 +98,21 @@ fn each_row_is_that_of_a_plain_job_and_the_others_are_named() {
             }
         }
     }
+}
+
+#[test]
+fn an_answer_says_why_it_lacks_a_worst_node() {
+    let mut explained = 0;
+    for answer in requests(None).into_iter().flat_map(answers_so_far) {
+        let data = &answer.report.data;
+        let column = data.names().iter().position(|name| name.ends_with("without_worst_node"));
+        let has_gap = column.is_some_and(|at| data.rows.iter().any(|row| row[at].is_empty()));
+
+        let text = answer.interruption_text();
+        assert_eq!(text.contains("the worst node to lose is not finished"), has_gap, "{text}");
+        explained += usize::from(has_gap);
+    }
+    assert!(explained > 0);
 }
 
 #[test]
