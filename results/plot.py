@@ -166,7 +166,7 @@ def draw_detectors() -> None:
         detection.set(xlabel="mean detection time", xlim=(0, 1.35 * cells.detection_s_mean.max()))
         detection.set_title(f"with {case}", fontsize="medium")
         mistakes.bar_label(mistakes.barh(order, rows.false_positives_per_run, color="#D55E00"), fmt=rounded, padding=3)
-        mistakes.set(xlabel="false positives per run", xscale="log", xlim=(0.01, 900_000), xticks=[1, 100, 10_000])
+        mistakes.set(xlabel="false positives per run", xscale="symlog", xlim=(0, 900_000), xticks=[0, 100, 10_000])
         mistakes.xaxis.set_major_formatter(PLAIN_NUMBER)
     for axes in panels:
         axes.grid(False)

@@ -81,17 +81,17 @@ def phi_or_timeout(lesson: SimpleNamespace) -> None:
     expect(8 * math.log(10), about=18.42, within=0.01)
 
     by = lesson.detectors.set_index("scenario")
-    expect(by.detection_s_mean["phi-normal"], about=1.07, within=0.05)
-    expect(by.false_positives_per_node_day["phi-normal"], about=450, within=12)
-    expect(by.false_positives_per_node_day["timeout"], about=5.4, within=1.2)
+    expect(by.detection_s_mean["phi-normal"], about=1.08, within=0.05)
+    expect(by.false_positives_per_run["phi-normal"], about=1650, within=40)
+    expect(by.false_positives_per_run["timeout"], about=19, within=4)
     expect(by.detection_s_mean["phi-exponential"], about=18, within=0.2)
-    expect(lesson.fixed.set_index("timeout_s").false_positives_per_node_day[1.5], about=457, within=12)
-    expect(lesson.fixed.set_index("timeout_s").detection_s_mean[1.5], about=0.99, within=0.05)
+    expect(lesson.fixed.set_index("timeout_s").false_positives_per_run[1.5], about=1670, within=40)
+    expect(lesson.fixed.set_index("timeout_s").detection_s_mean[1.5], about=1.0, within=0.05)
 
     rate = lesson.losses.set_index("loss").false_positives_per_node_day
-    expect(rate[0.02], about=1539, within=40)
-    expect(86_400 * 0.98 / rate[0.02], about=55, within=2)
-    expect(rate[0.1], about=312, within=20)
+    expect(rate[0.02], about=1630, within=40)
+    expect(86_400 * 0.98 / rate[0.02], about=52, within=2)
+    expect(rate[0.1], about=272, within=20)
     expect(1 / (86_400 * 1e-8 * 365), about=3.2, within=0.1)
     expect(lesson.losses.per_heartbeat.max() / 1e-8, between=(1e6, 3e6))
 
