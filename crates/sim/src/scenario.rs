@@ -63,7 +63,9 @@ pub use expectations::Expectation;
 pub use formulas::keys_with_formulas;
 pub use kinds::is_within;
 pub use kinds::{DETECTOR_KIND, KindChange, TOPOLOGY_KIND, TriedKinds, change_kinds};
-pub(crate) use lasting_changes::{can_leader_settle, changes_for_good, runs_to_even_out};
+pub(crate) use lasting_changes::{
+    can_leader_settle, can_restarts_find_safe_phase, changes_for_good, runs_to_even_out,
+};
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
 pub use node_selection::select_nodes;
 use not_simulated::NotSimulated;
@@ -682,6 +684,14 @@ impl Scenario {
     pub(crate) fn settles_late(&self) -> bool {
         time_scale::time_to_settle(self)
             > self.warmup + (self.duration - self.warmup).fraction(RATE_TOLERANCE)
+    }
+
+    /// Whether the detector may be more patient than later for most of the measured time. Then
+    /// even a run without any false positive says nothing about their rate.
+    pub(crate) fn ends_too_early_for_rate(&self) -> bool {
+        let first_verdict = Span::from_seconds(self.time_scale().timeout);
+        let middle = self.warmup + (self.duration - self.warmup).fraction(0.5);
+        first_verdict.times(2) > self.duration || time_scale::time_to_lose_patience(self) > middle
     }
 
     /// Whether periodic faults shift against each other, and do not meet in all ways within a run.

@@ -26,7 +26,8 @@ use hbsim_engine::simulation::{EngineOutput, Footprint, RestartPolicy, RunDetail
 use hbsim_engine::topologies::own::ProtocolFailure;
 
 use crate::scenario::{
-    Affected, Scenario, can_leader_settle, changes_for_good, possible_bursts, runs_to_even_out,
+    Affected, Scenario, can_leader_settle, can_restarts_find_safe_phase, changes_for_good,
+    possible_bursts, runs_to_even_out,
 };
 
 /// Simulates one run, and returns what is kept of it; `None` if it was stopped.
@@ -339,7 +340,6 @@ fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
     let loses_some_observers = cluster.non_members() > 1
         && failures.iter().any(|fault| fault.implementation().affects_observers(&cluster));
     let periods = scenario.faults.iter().filter_map(|fault| fault.fixed_period());
-    let first_verdict = Span::from_seconds(scenario.time_scale().timeout);
 
     let possible = PossibleEvents {
         relayed_opinions: scenario.topology_properties().relays_opinions,
@@ -351,13 +351,14 @@ fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
         time_to_detect: scenario.time_to_detect(),
         unsteady_disturbances: !disturbances.is_empty()
             || scenario.has_unfinished_cycle()
-            || first_verdict.times(2) > scenario.duration,
+            || scenario.ends_too_early_for_rate(),
         unsteady_failures: !failures.is_empty() || scenario.restart_policy().is_some(),
         unsteady_cluster: loses_some_observers
             || scenario.settles_late()
             || changes_for_good(scenario),
         runs_to_even_out: runs_to_even_out(scenario),
         leader_can_settle: can_leader_settle(scenario),
+        phases_can_settle: can_restarts_find_safe_phase(scenario),
         longest_period: periods.max().unwrap_or_default(),
         members_observe: cluster.non_members() == 0,
         stands_for_long_term: scenario.clients.is_some() && scenario.shows_long_term(),

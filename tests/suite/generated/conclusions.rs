@@ -101,28 +101,44 @@ fn is_overload_nearly_tied(table: &CsvTable, generated: &Generated) -> bool {
 #[ignore = "long: run by .ci/all"]
 fn a_rate_is_a_rate() {
     let had_rate = for_each_scenario(slice(300, 0..3000), Generated::anywhere, |generated| {
-        let limits = |settings| {
-            let table = results(&generated.changed(&["clients"], settings)?)?;
-            let limit = |end| table.first().number(&format!("false_positives_per_node_day_{end}"));
-            Some(limit("low")?..limit("high")?)
-        };
-        let many = limits("duration = '5m'\nreplications = 20");
-        // So few runs cannot show a trend, so the settings must reveal it.
-        let few = limits("duration = '5m'\nreplications = 3");
-        if many.is_none() && few.is_none() {
-            return false;
-        }
-        let Some(long) = limits("duration = '30m'\nreplications = 10") else { return false };
-        for (runs, short) in [("many", &many), ("few", &few)] {
-            let Some(short) = short else { continue };
-            assert!(
-                short.start <= RATE_FACTOR * long.end && long.start <= RATE_FACTOR * short.end,
-                "{short:?} in {runs} short runs, {long:?} in long ones"
-            );
-        }
-        many.is_some()
+        // Most scenarios have no rate because of such a fault, which would hide all other reasons.
+        let calmer = generated.without_faults(is_planned_disturbance);
+        let has_rate = compare_rates(generated, "with all faults");
+        let has_calmer_rate = calmer.table != generated.table
+            && compare_rates(&calmer, "without its planned disturbances");
+        has_rate || has_calmer_rate
     });
     assert!(10 * had_rate.iter().filter(|had| **had).count() >= had_rate.len());
+}
+
+fn is_planned_disturbance(fault: &toml::Value) -> bool {
+    let stops_nodes = matches!(fault["kind"].as_str(), Some("crash" | "hang" | "leave" | "join"));
+    !stops_nodes && fault.get("mtbf").is_none()
+}
+
+/// Asserts that short and long runs agree. Returns whether both have a rate.
+fn compare_rates(generated: &Generated, variant: &str) -> bool {
+    let limits = |settings| {
+        let table = results(&generated.changed(&["clients"], settings)?)?;
+        let limit = |end| table.first().number(&format!("false_positives_per_node_day_{end}"));
+        Some(limit("low")?..limit("high")?)
+    };
+    let many = limits("duration = '5m'\nreplications = 20");
+    // So few runs cannot show a trend, so the settings must reveal it.
+    let few = limits("duration = '5m'\nreplications = 3");
+    if many.is_none() && few.is_none() {
+        return false;
+    }
+    let Some(long) = limits("duration = '30m'\nreplications = 10") else { return false };
+    for (runs, short) in [("many", &many), ("few", &few)] {
+        let Some(short) = short else { continue };
+        assert!(
+            short.start <= RATE_FACTOR * long.end && long.start <= RATE_FACTOR * short.end,
+            "seed {} {variant}: {short:?} in {runs} short runs, {long:?} in long ones",
+            generated.seed()
+        );
+    }
+    many.is_some()
 }
 
 /// `None` if the scenario is refused, for example because its messages are too large.

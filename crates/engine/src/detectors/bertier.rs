@@ -98,6 +98,12 @@ impl DetectorFacts for Bertier {
         true
     }
 
+    /// When a late heartbeat leaves the window, the next ones are suddenly expected earlier, and
+    /// the margin may be too short for that. This cannot happen before the window is full.
+    fn time_to_lose_patience(&self, interval: Span) -> Span {
+        self.time_to_learn(interval).max(interval.times(self.window.into()))
+    }
+
     /// With a constant latency the margin is zero. Otherwise it depends on the heartbeats received.
     fn time_to_suspicion(&self, steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
         (steady.latency_deviation == 0.0).then_some(SilenceBeforeSuspicion::fixed(self.interval))

@@ -73,6 +73,11 @@ pub trait DetectorFacts: DynDetector {
         interval.times(HEARTBEATS_TO_LEARN)
     }
 
+    /// If it learns: until this time, it may avoid mistakes that it makes in the long term.
+    fn time_to_lose_patience(&self, interval: Span) -> Span {
+        self.time_to_learn(interval)
+    }
+
     /// Until this time, one late heartbeat raises its timeout more than in the long term.
     fn time_to_fill_history(&self, _interval: Span) -> Span {
         Span::ZERO

@@ -196,6 +196,11 @@ impl DetectorFacts for Percentile {
         (self.window + self.hold).scaled(steps.ceil().min(MAX_STEPS_TO_LEARN))
     }
 
+    /// Near a threshold, chance moves the timeout step by step, which can take any time.
+    fn time_to_lose_patience(&self, _: Span) -> Span {
+        if self.has_fixed_timeout() { Span::ZERO } else { Span::LONGEST }
+    }
+
     /// Known in advance only if the timeout cannot change.
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
         let fixed = SilenceBeforeSuspicion::fixed(self.timeout);

@@ -238,13 +238,17 @@ impl DetectorFacts for Phi {
         true
     }
 
-    /// A first estimate that is far off widens the standard deviation until it has left the window.
     fn time_to_learn(&self, interval: Span) -> Span {
+        self.time_to_lose_patience(interval).min(interval.times(MOST_HEARTBEATS_TO_LEARN))
+    }
+
+    /// A first estimate that is far off widens the standard deviation until it has left the window.
+    fn time_to_lose_patience(&self, interval: Span) -> Span {
         let [shorter, longer] = self.initial_intervals();
         let is_far_off = self.distribution.has_deviation()
             && !(shorter..=longer).contains(&signed_nanos(interval));
         let heartbeats_to_forget = if is_far_off { self.window.into() } else { 0 };
-        interval.times(heartbeats_to_forget.clamp(HEARTBEATS_TO_LEARN, MOST_HEARTBEATS_TO_LEARN))
+        interval.times(HEARTBEATS_TO_LEARN.max(heartbeats_to_forget))
     }
 
     /// One outlier hardly moves the mean of a hundred intervals, but it dominates their deviation.

@@ -97,6 +97,16 @@ fn are_restarts_slow(scenario: &Scenario) -> bool {
     })
 }
 
+/// A restart shifts the heartbeats of a node against everything else that is periodic. If some of
+/// these phases are safer, nodes are restarted until they have one, and then they keep it.
+pub(crate) fn can_restarts_find_safe_phase(scenario: &Scenario) -> bool {
+    let has_periodic_checks = !scenario.detector.check.period().is_zero();
+    let waits_for_tick = scenario.detector_silence().is_some_and(|wait| wait.min < wait.max);
+    let has_periodic_faults = disturbances(scenario).any(|fault| fault.fixed_period().is_some());
+    scenario.restart_policy().is_some()
+        && (has_periodic_checks || waits_for_tick || has_periodic_faults)
+}
+
 fn changes_who_is_at_risk(failure: &FaultConfig, scenario: &Scenario) -> bool {
     let cluster = scenario.cluster();
     let Some(target) = failure.nodes() else { return false };

@@ -99,6 +99,49 @@ fn there_is_no_rate_while_the_run_has_not_settled() {
     }
 }
 
+/// With a few hundred intervals in its window, it has up to 60 % more false positives than later.
+#[test]
+fn phi_only_has_a_rate_with_a_full_window() {
+    for (warmup, has_rate) in [("warmup=2m", false), ("warmup=20m", true)] {
+        let results = five_nodes(
+            "",
+            &[
+                "detector={kind='phi'}",
+                "network.loss=0.05",
+                "duration=30m",
+                "replications=3",
+                warmup,
+            ],
+        );
+        assert_eq!(results.value(FalsePositivesPerNodeDay).is_some(), has_rate, "{warmup}");
+    }
+}
+
+#[test]
+fn a_detector_that_still_learns_gives_no_upper_limit_for_the_rate() {
+    let pauses = "{ kind = 'pause', nodes = 'each', mtbf = '3m', for = '2s' }";
+    let percentile = "kind='percentile',timeout='4s'";
+    for (detector, faults, duration, has_limit) in [
+        // Later on, it has more than 400 false positives per node and day.
+        (percentile, pauses, "5m", false),
+        (percentile, "", "2h", false),
+        ("kind='percentile',timeout='4s',min='4s',max='4s'", pauses, "5m", true),
+        ("kind='bertier'", "", "10m", false),
+        ("kind='bertier',window=100", "", "10m", true),
+        ("kind='phi'", "", "10m", true),
+        ("kind='phi',first_estimate='1m'", "", "1h", true),
+        ("kind='phi',first_estimate='1m',window=5000", "", "1h", false),
+    ] {
+        let results = five_nodes(
+            faults,
+            &[&format!("detector={{{detector}}}"), &format!("duration={duration}")],
+        );
+        assert_within(&results, FalsePositives, 0.0..=0.0);
+        let rate = results.value(FalsePositivesPerNodeDay);
+        assert_eq!(rate.is_some(), has_limit, "{detector} for {duration}");
+    }
+}
+
 /// Three runs are too few to show a trend, so the settings must tell.
 #[test]
 fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
@@ -116,6 +159,12 @@ fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
         "actions.restart={after='1s',takes='1s'}",
     ];
     let rare_pauses = "{ kind = 'pause', nodes = 'each', mtbf = '5m', for = '8s' }";
+    let restart = "actions.restart={takes='3s'}";
+    let impatient_restart = "actions.restart={takes='3s',startup_misses=3,startup_interval='1s'}";
+    let ticks = "detector={kind='misses',misses=5,count_by='ticks'}";
+    let close_pauses = "{ kind = 'pause', nodes = 'each', mtbf = '3m', for = '4900ms' }";
+    let periodic_pauses =
+        "{ kind = 'pause', nodes = 'each', at = '30s', every = '1m', for = '4500ms' }";
     let crashing_monitor = "{ kind = 'crash', nodes = 'm0', mtbf = '3m', for = '20s' }";
     let endless_pause = "{ kind = 'pause', nodes = 'each', at = '0s' },
         { kind = 'crash', nodes = 'each', mtbf = '1m', for = '1s' }";
@@ -141,6 +190,16 @@ fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
         ("", &[bad_link, "actions.restart={after='1s',takes='5s'}"], true),
         ("", &["network.loss=0.3", limit, "actions.restart={takes='20s'}"], true),
         ("", &["network.loss=0.3", limit, "actions.restart={takes='8m'}"], false),
+        (close_pauses, &[restart], true),
+        (close_pauses, &[restart, "detector.check={every='1s'}"], false),
+        (close_pauses, &[restart, ticks], false),
+        (close_pauses, &[restart, "detector.check={every='1s'}", "duration=5h"], false),
+        (rare_pauses, &[restart, "detector.check={every='1s'}", "duration=5h"], true),
+        (close_pauses, &[ticks], true),
+        (periodic_pauses, &[restart], false),
+        (periodic_pauses, &[], true),
+        (rare_pauses, &[impatient_restart, "cluster.startup=10s"], false),
+        (rare_pauses, &[impatient_restart], true),
         (crashing_monitor, &[bad_link, standby], false),
         (crashing_monitor, &[loss, standby], true),
     ] {
