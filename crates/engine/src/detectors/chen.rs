@@ -60,6 +60,11 @@ impl DetectorFacts for Chen {
         true
     }
 
+    /// The estimate falls further and further behind a drifting clock, until the window is full.
+    fn time_to_lose_patience(&self, interval: Span) -> Span {
+        self.time_to_learn(interval).max(interval.times(self.window.into()))
+    }
+
     /// One interval plus the margin, because on average a heartbeat is as late as those before it.
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
         let silence_timeout = self.interval + self.margin;

@@ -232,6 +232,8 @@ impl Detector for Phi {
 
 /// The usual window. A larger one would take too long to simulate.
 const MOST_HEARTBEATS_TO_LEARN: u64 = 1000;
+/// A first estimate of so many intervals raises the mean of a hundred by less than 5 %.
+const HARMLESS_FIRST_ESTIMATE: u64 = 5;
 
 impl DetectorFacts for Phi {
     fn learns(&self) -> bool {
@@ -242,11 +244,14 @@ impl DetectorFacts for Phi {
         self.time_to_lose_patience(interval).min(interval.times(MOST_HEARTBEATS_TO_LEARN))
     }
 
-    /// A first estimate that is far off widens the standard deviation until it has left the window.
+    /// A first estimate that is far off raises the timeout until it has left the window.
     fn time_to_lose_patience(&self, interval: Span) -> Span {
         let [shorter, longer] = self.initial_intervals();
-        let is_far_off = self.distribution.has_deviation()
-            && !(shorter..=longer).contains(&signed_nanos(interval));
+        let is_far_off = if self.distribution.has_deviation() {
+            !(shorter..=longer).contains(&signed_nanos(interval))
+        } else {
+            self.first_estimate > interval.times(HARMLESS_FIRST_ESTIMATE)
+        };
         let heartbeats_to_forget = if is_far_off { self.window.into() } else { 0 };
         interval.times(HEARTBEATS_TO_LEARN.max(heartbeats_to_forget))
     }

@@ -120,6 +120,7 @@ fn phi_only_has_a_rate_with_a_full_window() {
 #[test]
 fn a_detector_that_still_learns_gives_no_upper_limit_for_the_rate() {
     let pauses = "{ kind = 'pause', nodes = 'each', mtbf = '3m', for = '2s' }";
+    let drift = "{ kind = 'clock', nodes = 'all', drift = -900, at = '0s' }";
     let percentile = "kind='percentile',timeout='4s'";
     for (detector, faults, duration, has_limit) in [
         // Later on, it has more than 400 false positives per node and day.
@@ -128,7 +129,11 @@ fn a_detector_that_still_learns_gives_no_upper_limit_for_the_rate() {
         ("kind='percentile',timeout='4s',min='4s',max='4s'", pauses, "5m", true),
         ("kind='bertier'", "", "10m", false),
         ("kind='bertier',window=100", "", "10m", true),
+        ("kind='chen',margin='300ms'", drift, "5m", true),
+        ("kind='chen',margin='300ms',window=1000", drift, "5m", false),
         ("kind='phi'", "", "10m", true),
+        ("kind='phi',distribution='exponential',first_estimate='2s'", "", "10m", true),
+        ("kind='phi',distribution='exponential',first_estimate='2m'", "", "10m", false),
         ("kind='phi',first_estimate='1m'", "", "1h", true),
         ("kind='phi',first_estimate='1m',window=5000", "", "1h", false),
     ] {
