@@ -165,7 +165,7 @@ impl Setting {
     }
 }
 
-/// A fault without an end only lasts as long as its hung process, or its monitor. If the first
+/// A fault without an end only lasts as long as its process, or its monitor. If the first
 /// fault is over in this way before the `split`, a part that lasts until then is another fault.
 fn ends_early(faults: &[Fault], split: u64, scenario: &Scenario, run: &RunRecord) -> bool {
     let first = faults[0];
@@ -182,8 +182,13 @@ fn ends_early(faults: &[Fault], split: u64, scenario: &Scenario, run: &RunRecord
             .iter()
             .any(|one| one.target == first.target && of_successor.contains(&at(one.start)));
     }
+    // For a pause, that only shows if another one hits the next process.
+    let is_one_of_several_pauses =
+        matches!(first.kind, Kind::Pause | Kind::Stall | Kind::BlockedIo)
+            && scenario.faults.iter().filter(|fault| fault.kind() == "pause").count() > 1;
     let mut restarts = run.outcome.crashes.iter().filter_map(|crash| crash.restarted);
-    first.kind == Kind::Hang && restarts.any(|time| (at(first.start)..=at(split)).contains(&time))
+    (first.kind == Kind::Hang || is_one_of_several_pauses)
+        && restarts.any(|time| (at(first.start)..=at(split)).contains(&time))
 }
 
 fn topology_key(scenario: &Scenario, key: &str) -> Option<toml::Value> {
