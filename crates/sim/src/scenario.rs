@@ -686,12 +686,12 @@ impl Scenario {
             > self.warmup + (self.duration - self.warmup).fraction(RATE_TOLERANCE)
     }
 
-    /// Whether the detector may be more patient than later for most of the measured time. Then
+    /// Whether the detector may still avoid its later mistakes for most of the measured time. Then
     /// even a run without any false positive says nothing about their rate.
     pub(crate) fn ends_too_early_for_rate(&self) -> bool {
         let first_verdict = Span::from_seconds(self.time_scale().timeout);
         let middle = self.warmup + (self.duration - self.warmup).fraction(0.5);
-        first_verdict.times(2) > self.duration || time_scale::time_to_lose_patience(self) > middle
+        first_verdict.times(2) > self.duration || time_scale::time_to_steady_state(self) > middle
     }
 
     /// Whether periodic faults shift against each other, and do not meet in all ways within a run.

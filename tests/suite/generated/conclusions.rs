@@ -101,7 +101,7 @@ fn is_overload_nearly_tied(table: &CsvTable, generated: &Generated) -> bool {
 #[ignore = "long: run by .ci/all"]
 fn a_rate_is_a_rate() {
     let had_rate = for_each_scenario(slice(300, 0..3000), Generated::anywhere, |generated| {
-        // Most scenarios have no rate because of such a fault, which would hide all other reasons.
+        // Most scenarios have no rate because of a disturbance at fixed times.
         let calmer = generated.without_faults(is_planned_disturbance);
         let has_rate = compare_rates(generated, "with all faults");
         let has_calmer_rate = calmer.table != generated.table

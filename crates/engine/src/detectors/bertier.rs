@@ -100,7 +100,7 @@ impl DetectorFacts for Bertier {
 
     /// When a late heartbeat leaves the window, the next ones are suddenly expected earlier, and
     /// the margin may be too short for that. This cannot happen before the window is full.
-    fn time_to_lose_patience(&self, interval: Span) -> Span {
+    fn time_to_steady_state(&self, interval: Span) -> Span {
         self.time_to_learn(interval).max(interval.times(self.window.into()))
     }
 

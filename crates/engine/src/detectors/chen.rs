@@ -61,7 +61,7 @@ impl DetectorFacts for Chen {
     }
 
     /// The estimate falls further and further behind a drifting clock, until the window is full.
-    fn time_to_lose_patience(&self, interval: Span) -> Span {
+    fn time_to_steady_state(&self, interval: Span) -> Span {
         self.time_to_learn(interval).max(interval.times(self.window.into()))
     }
 

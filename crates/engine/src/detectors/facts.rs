@@ -73,8 +73,8 @@ pub trait DetectorFacts: DynDetector {
         interval.times(HEARTBEATS_TO_LEARN)
     }
 
-    /// If it learns: until this time, it may avoid mistakes that it makes in the long term.
-    fn time_to_lose_patience(&self, interval: Span) -> Span {
+    /// Until this time, a detector that learns may avoid mistakes that it makes in the long term.
+    fn time_to_steady_state(&self, interval: Span) -> Span {
         self.time_to_learn(interval)
     }
 

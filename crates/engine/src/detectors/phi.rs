@@ -241,11 +241,11 @@ impl DetectorFacts for Phi {
     }
 
     fn time_to_learn(&self, interval: Span) -> Span {
-        self.time_to_lose_patience(interval).min(interval.times(MOST_HEARTBEATS_TO_LEARN))
+        self.time_to_steady_state(interval).min(interval.times(MOST_HEARTBEATS_TO_LEARN))
     }
 
     /// A first estimate that is far off raises the timeout until it has left the window.
-    fn time_to_lose_patience(&self, interval: Span) -> Span {
+    fn time_to_steady_state(&self, interval: Span) -> Span {
         let [shorter, longer] = self.initial_intervals();
         let is_far_off = if self.distribution.has_deviation() {
             !(shorter..=longer).contains(&signed_nanos(interval))

@@ -150,7 +150,7 @@ pub(super) fn time_to_settle(scenario: &Scenario) -> Span {
     let refill = scenario.verdict.policy.map_or(Span::ZERO, time_to_refill);
     let gap = Span::from_seconds(gaps(scenario).0);
     let full_history = scenario.detector.kind.implementation().time_to_fill_history(gap);
-    first_verdict.max(time_to_lose_patience(scenario)).max(full_history).max(refill)
+    first_verdict.max(time_to_steady_state(scenario)).max(full_history).max(refill)
 }
 
 /// How long a rate limit on verdicts needs to allow a whole burst again.
@@ -166,10 +166,10 @@ fn time_to_learn(scenario: &Scenario) -> Span {
 }
 
 /// Until this time, the detector may avoid mistakes that it makes in the long term.
-pub(super) fn time_to_lose_patience(scenario: &Scenario) -> Span {
+pub(super) fn time_to_steady_state(scenario: &Scenario) -> Span {
     let detector = scenario.detector.kind.implementation();
     let gap = Span::from_seconds(gaps(scenario).0);
-    if detector.learns() { detector.time_to_lose_patience(gap) } else { Span::ZERO }
+    if detector.learns() { detector.time_to_steady_state(gap) } else { Span::ZERO }
 }
 
 /// The timeout that the settings state.
