@@ -63,9 +63,7 @@ pub use expectations::Expectation;
 pub use formulas::keys_with_formulas;
 pub use kinds::is_within;
 pub use kinds::{DETECTOR_KIND, KindChange, TOPOLOGY_KIND, TriedKinds, change_kinds};
-pub(crate) use lasting_changes::{
-    can_leader_settle, can_restarts_find_safe_phase, changes_for_good, runs_to_even_out,
-};
+pub(crate) use lasting_changes::{can_leader_settle, changes_for_good, runs_to_even_out};
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
 pub use node_selection::select_nodes;
 use not_simulated::NotSimulated;

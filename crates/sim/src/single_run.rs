@@ -26,8 +26,7 @@ use hbsim_engine::simulation::{EngineOutput, Footprint, RestartPolicy, RunDetail
 use hbsim_engine::topologies::own::ProtocolFailure;
 
 use crate::scenario::{
-    Affected, Scenario, can_leader_settle, can_restarts_find_safe_phase, changes_for_good,
-    possible_bursts, runs_to_even_out,
+    Affected, Scenario, can_leader_settle, changes_for_good, possible_bursts, runs_to_even_out,
 };
 
 /// Simulates one run, and returns what is kept of it; `None` if it was stopped.
@@ -358,7 +357,6 @@ fn to_record(scenario: &Scenario, run: u32, output: EngineOutput) -> RunRecord {
             || changes_for_good(scenario),
         runs_to_even_out: runs_to_even_out(scenario),
         leader_can_settle: can_leader_settle(scenario),
-        phases_can_settle: can_restarts_find_safe_phase(scenario),
         longest_period: periods.max().unwrap_or_default(),
         members_observe: cluster.non_members() == 0,
         stands_for_long_term: scenario.clients.is_some() && scenario.shows_long_term(),

@@ -72,8 +72,6 @@ pub struct PossibleEvents {
     pub runs_to_even_out: u32,
     /// Some members keep the role of the leader more easily than others.
     pub leader_can_settle: bool,
-    /// A restart can give the heartbeats of a node a phase with fewer false positives.
-    pub phases_can_settle: bool,
     /// The longest period of a fault that recurs at fixed times.
     pub longest_period: Span,
     /// The members are each other's observers.

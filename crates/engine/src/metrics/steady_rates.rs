@@ -41,11 +41,8 @@ pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
         return false;
     }
 
-    // A restart can end the false positives of a node, with a safe phase or in a restart loop. Only
-    // nodes that have many of them show that it does not.
-    let has_loops = sum(|run| run.restarts().repeated as f64) > RATE_TOLERANCE * false_positives;
-    let are_few_per_node = sum(|run| run.nodes) > RATE_TOLERANCE * false_positives;
-    if (possible.phases_can_settle || has_loops) && are_few_per_node {
+    // A node in a restart loop has no further false positive, however long the loop lasts.
+    if sum(|run| run.restarts().repeated as f64) > RATE_TOLERANCE * false_positives {
         return false;
     }
 

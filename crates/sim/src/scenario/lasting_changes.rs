@@ -29,6 +29,7 @@ pub(crate) fn changes_for_good(scenario: &Scenario) -> bool {
     failures.any(|failure| changes_who_is_at_risk(failure, scenario))
         || scenario.faults.iter().any(|fault| is_cured_for_good(fault, scenario))
         || (do_restarts_matter && are_restarts_slow(scenario))
+        || can_restarts_find_safe_phase(scenario)
         || can_unlike_standby_take_over(scenario)
 }
 
@@ -99,7 +100,7 @@ fn are_restarts_slow(scenario: &Scenario) -> bool {
 
 /// A restart shifts the heartbeats of a node against everything else that is periodic. If some of
 /// these phases are safer, nodes are restarted until they have one, and then they keep it.
-pub(crate) fn can_restarts_find_safe_phase(scenario: &Scenario) -> bool {
+fn can_restarts_find_safe_phase(scenario: &Scenario) -> bool {
     let has_periodic_checks = !scenario.detector.check.period().is_zero();
     let waits_for_tick = scenario.detector_silence().is_some_and(|wait| wait.min < wait.max);
     let has_periodic_faults = disturbances(scenario).any(|fault| fault.fixed_period().is_some());

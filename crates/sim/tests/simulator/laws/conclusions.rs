@@ -170,6 +170,8 @@ fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
     let close_pauses = "{ kind = 'pause', nodes = 'each', mtbf = '3m', for = '4900ms' }";
     let periodic_pauses =
         "{ kind = 'pause', nodes = 'each', at = '30s', every = '1m', for = '4500ms' }";
+    let rarely_survived =
+        "{ kind = 'pause', nodes = 'each', at = '30s', every = '1m', for = '4980ms' }";
     let crashing_monitor = "{ kind = 'crash', nodes = 'm0', mtbf = '3m', for = '20s' }";
     let endless_pause = "{ kind = 'pause', nodes = 'each', at = '0s' },
         { kind = 'crash', nodes = 'each', mtbf = '1m', for = '1s' }";
@@ -199,7 +201,8 @@ fn there_is_no_rate_if_the_run_changes_its_cluster_for_good() {
         (close_pauses, &[restart, "detector.check={every='1s'}"], false),
         (close_pauses, &[restart, ticks], false),
         (close_pauses, &[restart, "detector.check={every='1s'}", "duration=5h"], false),
-        (rare_pauses, &[restart, "detector.check={every='1s'}", "duration=5h"], true),
+        (rare_pauses, &[restart, "detector.check={every='1s'}", "duration=5h"], false),
+        (rarely_survived, &[restart, "duration=1h"], false),
         (close_pauses, &[ticks], true),
         (periodic_pauses, &[restart], false),
         (periodic_pauses, &[], true),
