@@ -265,6 +265,17 @@ impl FaultConfig {
         if self.stops_nodes() && !recurs_at_random { None } else { timing.period() }
     }
 
+    /// About which share of the heartbeats of an affected live node it keeps away, in a run of this
+    /// duration.
+    pub fn mean_loss(&self, duration: Span) -> f64 {
+        let loss = match self {
+            FaultConfig::Degrade(degrade) => degrade.loss,
+            FaultConfig::Pause(_) | FaultConfig::Partition(_) => 1.0,
+            _ => 0.0,
+        };
+        self.timing().map_or(0.0, |timing| loss * timing.share_of_time(duration))
+    }
+
     /// The period of a fault that occurs at the same times in every run.
     pub fn fixed_period(&self) -> Option<Span> {
         if let FaultConfig::Replay(log) = self {

@@ -15,6 +15,7 @@ mod formulas;
 pub mod keys;
 mod kinds;
 mod lasting_changes;
+mod learning;
 #[cfg(test)]
 mod manual_tests;
 mod network;
@@ -75,7 +76,7 @@ pub use samples::{RecordedHarm, SampledFault, Samples};
 pub use schema::{conditions_schema, scenario_schema};
 pub use short_names::{full_path, main_key, set_from_argument, set_key};
 pub(crate) use short_names::{path_of_word, with_kind};
-pub(crate) use steady_state::steady_heartbeats;
+pub(crate) use steady_state::{chance_of_no_news, steady_heartbeats};
 pub use time_scale::{TimeScale, Timeout};
 pub use timeout_keys::SearchKey;
 use top_level::{Description, VerdictConfig};
@@ -678,18 +679,25 @@ impl Scenario {
         })
     }
 
-    /// Whether the detector needs a notable part of the measured time to settle.
+    /// Whether the measured time begins before the detector and its verdicts have settled.
     pub(crate) fn settles_late(&self) -> bool {
-        time_scale::time_to_settle(self)
-            > self.warmup + (self.duration - self.warmup).fraction(RATE_TOLERANCE)
+        let in_time = self.warmup + (self.duration - self.warmup).fraction(RATE_TOLERANCE);
+        time_scale::time_to_settle(self) > in_time || learning::can_add_mistakes(self)
     }
 
-    /// Whether the detector may still avoid its later mistakes for most of the measured time. Then
-    /// even a run without any false positive says nothing about their rate.
+    /// Whether the detector may still avoid its later mistakes. Then even a run without any false
+    /// positive says nothing about their rate.
     pub(crate) fn ends_too_early_for_rate(&self) -> bool {
         let first_verdict = Span::from_seconds(self.time_scale().timeout);
-        let middle = self.warmup + (self.duration - self.warmup).fraction(0.5);
-        first_verdict.times(2) > self.duration || time_scale::time_to_steady_state(self) > middle
+        first_verdict.times(2) > self.duration || learning::can_hide_mistakes(self)
+    }
+
+    /// How long the detector needs to learn, if that leaves so many false positives without a rate.
+    /// [`Span::LONGEST`] means that it may never finish.
+    pub fn unfinished_learning(&self, false_positives: f64) -> Option<Span> {
+        let matters = learning::can_hide_mistakes(self)
+            || (false_positives > 0.0 && learning::can_add_mistakes(self));
+        matters.then(|| learning::time_to_steady_state(self))
     }
 
     /// Whether periodic faults shift against each other, and do not meet in all ways within a run.

@@ -61,8 +61,8 @@ impl DetectorFacts for Chen {
     }
 
     /// The estimate falls further and further behind a drifting clock, until the window is full.
-    fn time_to_steady_state(&self, interval: Span) -> Span {
-        self.time_to_learn(interval).max(interval.times(self.window.into()))
+    fn time_to_steady_state(&self, interval: Span, arriving_share: f64) -> Span {
+        interval.times(self.window.into()).scaled(1.0 / arriving_share)
     }
 
     /// One interval plus the margin, because on average a heartbeat is as late as those before it.

@@ -11,6 +11,11 @@ use super::{DynDetector, SilenceBeforeSuspicion, SteadyHeartbeats};
 /// With this many heartbeats, the estimate of a standard deviation is right to about 10 %.
 pub(super) const HEARTBEATS_TO_LEARN: u64 = 100;
 
+/// How long it takes to learn a deviation and a whole window from this share of the heartbeats.
+pub(super) fn time_to_fill_window(window: u32, interval: Span, learned_share: f64) -> Span {
+    interval.times(HEARTBEATS_TO_LEARN.max(window.into())).scaled(1.0 / learned_share)
+}
+
 /// What is known about a detector without a run. Every method has a default.
 pub trait DetectorFacts: DynDetector {
     /// The value of the key `timeout`, if the detector has one.
@@ -73,9 +78,10 @@ pub trait DetectorFacts: DynDetector {
         interval.times(HEARTBEATS_TO_LEARN)
     }
 
-    /// Until this time, a detector that learns may avoid mistakes that it makes in the long term.
-    fn time_to_steady_state(&self, interval: Span) -> Span {
-        self.time_to_learn(interval)
+    /// For so long, a detector that learns makes more or fewer mistakes than in the long term, if
+    /// this share of the heartbeats arrives.
+    fn time_to_steady_state(&self, interval: Span, arriving_share: f64) -> Span {
+        self.time_to_learn(interval).scaled(1.0 / arriving_share)
     }
 
     /// Until this time, one late heartbeat raises its timeout more than in the long term.

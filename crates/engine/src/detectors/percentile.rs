@@ -197,7 +197,7 @@ impl DetectorFacts for Percentile {
     }
 
     /// Near a threshold, chance moves the timeout step by step, which can take any time.
-    fn time_to_steady_state(&self, _: Span) -> Span {
+    fn time_to_steady_state(&self, _: Span, _: f64) -> Span {
         if self.has_fixed_timeout() { Span::ZERO } else { Span::LONGEST }
     }
 

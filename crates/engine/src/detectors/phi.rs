@@ -26,7 +26,7 @@ use hbsim_base::units::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 use super::arrival_estimate::nanos_since_start;
-use super::facts::HEARTBEATS_TO_LEARN;
+use super::facts::{HEARTBEATS_TO_LEARN, time_to_fill_window};
 use super::window::{Window, signed_nanos};
 use super::{DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, TimeoutKey};
 use crate::protocol::{Detector, HeartbeatArrival};
@@ -157,6 +157,28 @@ impl Phi {
         ]
     }
 
+    /// Whether `first_estimate` notably changes the timeout after a hundred real intervals.
+    fn starts_far_off(&self, interval: Span) -> bool {
+        let [shorter, longer] = self.initial_intervals();
+        if self.distribution.has_deviation() {
+            !(shorter..=longer).contains(&signed_nanos(interval))
+        } else {
+            self.first_estimate > interval.times(HARMLESS_FIRST_ESTIMATE)
+        }
+    }
+
+    /// Whether long gaps can get into the window at first, and then keep the timeout long enough
+    /// for more of them. If outages are skipped, that ends for good when chance brings a window
+    /// without them, which can take any time.
+    fn can_lose_tolerance(&self, interval: Span, arriving_share: f64) -> bool {
+        let tolerates_one_loss = |loss| {
+            let (mean, deviation) = gaps_with_loss(interval.seconds(), loss);
+            self.timeout_after(mean, deviation) > interval.times(2)
+        };
+        (self.starts_far_off(interval) && self.first_estimate > interval)
+            || (tolerates_one_loss(1.0 - arriving_share) && !tolerates_one_loss(0.0))
+    }
+
     /// Whether to learn the interval that ends with this arrival.
     #[inline]
     fn is_learned(
@@ -170,6 +192,13 @@ impl Phi {
         }
         self.outages == Outages::Learn || arrival.arrived <= self.deadline(history)
     }
+}
+
+/// The mean and the standard deviation of the time between heartbeats, if some are lost. The number
+/// of heartbeats until one arrives has a geometric distribution.
+fn gaps_with_loss(interval: f64, loss: f64) -> (f64, f64) {
+    let delivered_share = 1.0 - loss;
+    (interval / delivered_share, interval * loss.sqrt() / delivered_share)
 }
 
 impl Detector for Phi {
@@ -240,20 +269,23 @@ impl DetectorFacts for Phi {
         true
     }
 
+    /// A first estimate that is far off raises the timeout until it has left the window.
     fn time_to_learn(&self, interval: Span) -> Span {
-        self.time_to_steady_state(interval).min(interval.times(MOST_HEARTBEATS_TO_LEARN))
+        let heartbeats_to_forget =
+            if self.starts_far_off(interval) { self.window.into() } else { 0 };
+        interval.times(heartbeats_to_forget.clamp(HEARTBEATS_TO_LEARN, MOST_HEARTBEATS_TO_LEARN))
     }
 
-    /// A first estimate that is far off raises the timeout until it has left the window.
-    fn time_to_steady_state(&self, interval: Span) -> Span {
-        let [shorter, longer] = self.initial_intervals();
-        let is_far_off = if self.distribution.has_deviation() {
-            !(shorter..=longer).contains(&signed_nanos(interval))
-        } else {
-            self.first_estimate > interval.times(HARMLESS_FIRST_ESTIMATE)
-        };
-        let heartbeats_to_forget = if is_far_off { self.window.into() } else { 0 };
-        interval.times(HEARTBEATS_TO_LEARN.max(heartbeats_to_forget))
+    /// A timeout that has almost settled can still have quite another rate of mistakes.
+    fn time_to_steady_state(&self, interval: Span, arriving_share: f64) -> Span {
+        let skips_outages = self.outages == Outages::Skip;
+        if skips_outages && self.can_lose_tolerance(interval, arriving_share) {
+            return Span::LONGEST;
+        }
+        // If long gaps are ignored, the heartbeat before may have to arrive, too.
+        let ignores_long_gaps = skips_outages || self.max_interval.is_some();
+        let learned_share = arriving_share * if ignores_long_gaps { arriving_share } else { 1.0 };
+        time_to_fill_window(self.window, interval, learned_share)
     }
 
     /// One outlier hardly moves the mean of a hundred intervals, but it dominates their deviation.
@@ -276,12 +308,9 @@ impl DetectorFacts for Phi {
         const RARE_DEVIATIONS: f64 = 5.0;
 
         let interval = steady.interval.seconds();
-        let delivered_share = 1.0 - steady.loss;
         // The difference of two independent latencies has twice the variance of one.
         let jitter_deviation = core::f64::consts::SQRT_2 * steady.latency_deviation;
-        // The number of heartbeats until one arrives has a geometric distribution.
-        let mean = interval / delivered_share;
-        let loss_deviation = interval * steady.loss.sqrt() / delivered_share;
+        let (mean, loss_deviation) = gaps_with_loss(interval, steady.loss);
         if !mean.is_finite()
             || !steady.mean_latency.is_finite()
             || MIN_DEVIATIONS_PER_INTERVAL * jitter_deviation > interval

@@ -261,6 +261,17 @@ impl FaultTiming {
         })
     }
 
+    /// The share of the time in which an affected node has the fault, once it has begun.
+    pub(super) fn share_of_time(&self, run_duration: Span) -> f64 {
+        let Some(length) = self.duration() else { return 1.0 };
+        let length_s = length.capped_mean(run_duration.seconds());
+        let cycle_s = match self.mtbf {
+            Some(mtbf) => mtbf.seconds() + length_s,
+            None => self.every.unwrap_or(run_duration).seconds(),
+        };
+        (length_s / cycle_s).min(1.0)
+    }
+
     /// How often a periodic fault starts at an average node before so many seconds.
     fn starts_before(&self, seconds: f64, period_s: f64) -> f64 {
         /// So many first starts stand for all that `at` and `stagger` allow.

@@ -60,9 +60,10 @@ pub struct PossibleEvents {
     pub several_regions: bool,
     /// The time that the settings allow for a detection.
     pub time_to_detect: Span,
-    /// The measured time has more or less than its share of what disturbs live nodes.
+    /// The measured time has more or less than its share of what disturbs live nodes, or the
+    /// detector is still learning.
     pub unsteady_disturbances: bool,
-    /// The same holds for crashes and other failures.
+    /// The measured time has more or less than its share of crashes and other failures.
     pub unsteady_failures: bool,
     /// For a notable part of the time, some monitors are down, the detector has not settled, or
     /// other members are at risk than later.

@@ -14,7 +14,7 @@ use hbsim_engine::protocol::NodeId;
 use hbsim_engine::topologies::Cost;
 
 use super::{QUEUE_SLACK, RunCost, cost_of_member};
-use crate::scenario::{Scenario, steady_heartbeats};
+use crate::scenario::{Scenario, chance_of_no_news, steady_heartbeats};
 use crate::single_run::footprint_of;
 
 /// What a protocol with its own failure detection remembers and reports of each node that it
@@ -131,7 +131,7 @@ pub(super) fn wrong_opinions_per_interval(scenario: &Scenario, cost: Cost) -> f6
     let arriving_tables = cost.tables * (1.0 - steady_heartbeats(scenario).loss);
     let interval = scenario.heartbeat_timing().interval;
     // For the detector, an interval without a new heartbeat counter is like a lost heartbeat.
-    let loss = libm::exp(-0.8 * arriving_tables);
+    let loss = chance_of_no_news(arriving_tables);
     let heartbeats = SteadyHeartbeats { interval, mean_latency: 0.0, latency_deviation: 0.0, loss };
     let detector = scenario.detector.kind.implementation();
     let Some(silence) = detector.time_to_suspicion(&heartbeats) else { return 0.0 };

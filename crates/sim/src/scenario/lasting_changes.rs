@@ -70,12 +70,17 @@ fn chance_of_rarer_fate(failure: &FaultConfig, scenario: &Scenario) -> f64 {
 }
 
 /// How often a failure is expected to hit the average member in a run.
-fn hits_per_member(failure: &FaultConfig, scenario: &Scenario) -> f64 {
+pub(super) fn hits_per_member(failure: &FaultConfig, scenario: &Scenario) -> f64 {
+    share_of_members(failure, scenario) * occurrences(failure, scenario)
+}
+
+/// How often a failure is expected to hit each of its nodes in a run.
+pub(super) fn occurrences(failure: &FaultConfig, scenario: &Scenario) -> f64 {
     let period = failure.timing().and_then(|timing| timing.period());
     let occurrences = period.map_or(1.0, |period| scenario.duration.seconds() / period.seconds());
     // However long its period is, a fault at fixed times first starts within the run.
     let certain = if failure.fixed_period().is_some() { 1.0 } else { 0.0 };
-    share_of_members(failure, scenario) * occurrences.max(certain)
+    occurrences.max(certain)
 }
 
 fn share_of_members(failure: &FaultConfig, scenario: &Scenario) -> f64 {
@@ -143,7 +148,7 @@ fn share_of_time(failure: &FaultConfig, scenario: &Scenario) -> f64 {
 }
 
 /// About how long a failure lasts, in seconds.
-fn length_s(failure: &FaultConfig, scenario: &Scenario) -> f64 {
+pub(super) fn length_s(failure: &FaultConfig, scenario: &Scenario) -> f64 {
     let length = failure.timing().and_then(|timing| timing.duration());
     let planned_s = length.map_or(f64::INFINITY, |length| length.mean());
     let is_detected = match failure {
@@ -177,7 +182,7 @@ fn can_unlike_standby_take_over(scenario: &Scenario) -> bool {
         && scenario.other_timeouts().iter().any(|(timeout, _)| *timeout == OtherTimeout::Takeover)
 }
 
-fn do_members_differ(scenario: &Scenario) -> bool {
+pub(super) fn do_members_differ(scenario: &Scenario) -> bool {
     smallest_group(scenario).is_some()
 }
 

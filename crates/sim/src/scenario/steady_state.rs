@@ -32,6 +32,14 @@ pub(crate) fn steady_heartbeats(scenario: &Scenario) -> SteadyHeartbeats {
     }
 }
 
+/// The chance that an interval of gossip brings no new heartbeat of a given member, if so many
+/// tables arrive in it on average.
+pub(crate) fn chance_of_no_news(arriving_tables: f64) -> f64 {
+    /// This was measured with 20 to 1000 members.
+    const NEWS_PER_TABLE: f64 = 0.8;
+    libm::exp(-NEWS_PER_TABLE * arriving_tables)
+}
+
 /// The standard deviation of a distribution in seconds; infinite if even the rarest latencies
 /// still contribute noticeably.
 ///

@@ -148,9 +148,7 @@ fn seconds_to_settle(scenario: &Scenario, policy: VerdictPolicy, gap: f64) -> f6
 pub(super) fn time_to_settle(scenario: &Scenario) -> Span {
     let first_verdict = Span::from_seconds(time_scale(scenario).timeout);
     let refill = scenario.verdict.policy.map_or(Span::ZERO, time_to_refill);
-    let gap = Span::from_seconds(gaps(scenario).0);
-    let full_history = scenario.detector.kind.implementation().time_to_fill_history(gap);
-    first_verdict.max(time_to_steady_state(scenario)).max(full_history).max(refill)
+    first_verdict.max(refill)
 }
 
 /// How long a rate limit on verdicts needs to allow a whole burst again.
@@ -163,13 +161,6 @@ fn time_to_learn(scenario: &Scenario) -> Span {
     let detector = scenario.detector.kind.implementation();
     let (gap, _) = gaps(scenario);
     if detector.learns() { detector.time_to_learn(Span::from_seconds(gap)) } else { Span::ZERO }
-}
-
-/// Until this time, the detector may avoid mistakes that it makes in the long term.
-pub(super) fn time_to_steady_state(scenario: &Scenario) -> Span {
-    let detector = scenario.detector.kind.implementation();
-    let gap = Span::from_seconds(gaps(scenario).0);
-    if detector.learns() { detector.time_to_steady_state(gap) } else { Span::ZERO }
 }
 
 /// The timeout that the settings state.

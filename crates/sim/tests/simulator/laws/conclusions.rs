@@ -99,21 +99,60 @@ fn there_is_no_rate_while_the_run_has_not_settled() {
     }
 }
 
-/// With a few hundred intervals in its window, it has up to 60 % more false positives than later.
+/// Until then, it has from a tenth to 18 times as many false positives as later.
 #[test]
-fn phi_only_has_a_rate_with_a_full_window() {
-    for (warmup, has_rate) in [("warmup=2m", false), ("warmup=20m", true)] {
-        let results = five_nodes(
-            "",
-            &[
-                "detector={kind='phi'}",
-                "network.loss=0.05",
-                "duration=30m",
-                "replications=3",
-                warmup,
-            ],
-        );
-        assert_eq!(results.value(FalsePositivesPerNodeDay).is_some(), has_rate, "{warmup}");
+fn phi_only_has_a_rate_with_a_window_full_of_typical_intervals() {
+    let exponential = "detector={kind='phi',distribution='exponential',threshold=1.45}";
+    let late_loss = "{ kind = 'degrade', nodes = 'all', at = '20m', loss = 0.05 }";
+    let one_restart = "{ kind = 'crash', nodes = 'n0', at = '21m', for = '30s' }";
+    for (fault, changes, has_rate) in [
+        ("", &[][..], true),
+        ("", &["warmup=2m"], false),
+        ("", &["warmup=0s", "duration=10h"], false),
+        ("", &[exponential], true),
+        ("", &[exponential, "warmup=2m"], false),
+        // The window fills more slowly.
+        ("", &["network.loss=0.3"], false),
+        ("", &["network.loss=0.3", "warmup=25m"], true),
+        ("", &["network.links=[{from='n0',to='m0',loss=0.3}]"], false),
+        ("", &["network.loss=0.15"], true),
+        ("", &["network.loss=0.15", "detector.max_interval=1500ms"], false),
+        ("", &["network.loss=0.15", PULL], false),
+        ("", &[GOSSIP, "topology.fanout=1"], false),
+        ("{ kind = 'degrade', nodes = 'all', at = '0s', loss = 0.3 }", &[], false),
+        ("{ kind = 'pause', nodes = 'each', mtbf = '10s', for = '5s' }", &[], false),
+        // A window without a long gap lets no other one in.
+        ("", &["detector.outages=skip"], false),
+        ("", &["detector.outages=skip", "detector.acceptable_pause=1s"], true),
+        ("", &["detector.outages=skip", "network.loss=0.01"], true),
+        // The window is full, but of calmer times.
+        (late_loss, &[], false),
+        (late_loss, &["duration=10h"], false),
+        (late_loss, &["duration=50m", "warmup=40m"], true),
+        ("{ kind = 'pause', nodes = 'each', at = '20m', every = '1m', for = '2s' }", &[], false),
+        ("{ kind = 'pause', nodes = 'each', at = '30s', every = '1m', for = '2s' }", &[], true),
+        // The window starts anew.
+        (one_restart, &[], false),
+        (one_restart, &["cluster.nodes=100"], false),
+        (one_restart, &["network.loss=0"], false),
+        (one_restart, &["network.loss=0", "cluster.nodes=100"], true),
+        (one_restart, &["network.loss=0", "duration=2h"], true),
+        ("{ kind = 'crash', nodes = 'n0', at = '21m' }", &[], true),
+        ("{ kind = 'crash', nodes = 'each', at = '1m', for = '30s' }", &[], true),
+        ("{ kind = 'crash', nodes = 'each', at = '19m', for = '30s' }", &[], false),
+        ("{ kind = 'crash', nodes = 'm0', at = '21m', for = '10s' }", &[], false),
+        ("{ kind = 'join', nodes = 'n0..n3', at = '19m' }", &[], false),
+    ] {
+        // One run cannot show a trend, so the settings must tell.
+        let usual = [
+            "detector={kind='phi'}",
+            "network.loss=0.05",
+            "duration=30m",
+            "warmup=20m",
+            "replications=1",
+        ];
+        let rate = five_nodes(fault, &[&usual, changes].concat()).value(FalsePositivesPerNodeDay);
+        assert_eq!(rate.is_some(), has_rate, "{fault} with {changes:?}");
     }
 }
 
@@ -122,20 +161,27 @@ fn a_detector_that_still_learns_gives_no_upper_limit_for_the_rate() {
     let pauses = "{ kind = 'pause', nodes = 'each', mtbf = '3m', for = '2s' }";
     let drift = "{ kind = 'clock', nodes = 'all', drift = -900, at = '0s' }";
     let percentile = "kind='percentile',timeout='4s'";
+    let early_pauses = "{ kind = 'pause', nodes = 'each', at = '1s', every = '5m', for = '1s' }";
     for (detector, faults, duration, has_limit) in [
         // Later on, it has more than 400 false positives per node and day.
         (percentile, pauses, "5m", false),
         (percentile, "", "2h", false),
         ("kind='percentile',timeout='4s',min='4s',max='4s'", pauses, "5m", true),
         ("kind='bertier'", "", "10m", false),
-        ("kind='bertier',window=100", "", "10m", true),
-        ("kind='chen',margin='300ms'", drift, "5m", true),
+        ("kind='bertier',window=100", "", "10m", false),
+        ("kind='bertier',window=100", "", "1h", true),
+        ("kind='chen',margin='300ms'", drift, "5m", false),
+        ("kind='chen',margin='300ms'", drift, "1h", true),
         ("kind='chen',margin='300ms',window=1000", drift, "5m", false),
-        ("kind='phi'", "", "10m", true),
-        ("kind='phi',distribution='exponential',first_estimate='2s'", "", "10m", true),
+        // Later on, it has more than 100.
+        ("kind='phi'", early_pauses, "5m", false),
+        ("kind='phi'", "", "10m", false),
+        ("kind='phi',distribution='exponential',first_estimate='2s'", "", "10m", false),
         ("kind='phi',distribution='exponential',first_estimate='2m'", "", "10m", false),
-        ("kind='phi',first_estimate='1m'", "", "1h", true),
-        ("kind='phi',first_estimate='1m',window=5000", "", "1h", false),
+        ("kind='phi',first_estimate='1m'", "", "1h", false),
+        ("kind='phi',first_estimate='1m'", "", "6h", true),
+        ("kind='phi',first_estimate='1m',window=5000", "", "6h", false),
+        ("kind='phi',first_estimate='1m',outages='skip'", "", "6h", false),
     ] {
         let results = five_nodes(
             faults,
