@@ -169,14 +169,11 @@ impl Phi {
 
     /// Whether long gaps can get into the window at first, and then keep the timeout long enough
     /// for more of them. If outages are skipped, that ends for good when chance brings a window
-    /// without them, which can take any time.
-    fn can_lose_tolerance(&self, interval: Span, arriving_share: f64) -> bool {
-        let tolerates_one_loss = |loss| {
-            let (mean, deviation) = gaps_with_loss(interval.seconds(), loss);
-            self.timeout_after(mean, deviation) > interval.times(2)
-        };
-        (self.starts_far_off(interval) && self.first_estimate > interval)
-            || (tolerates_one_loss(1.0 - arriving_share) && !tolerates_one_loss(0.0))
+    /// without them, which can take any time. A margin that covers a lost heartbeat prevents this.
+    fn can_lose_tolerance(&self, interval: Span) -> bool {
+        let shortest_timeout = self.timeout_after(interval.seconds(), 0.0);
+        shortest_timeout <= interval.times(2)
+            || (self.starts_far_off(interval) && self.first_estimate > interval)
     }
 
     /// Whether to learn the interval that ends with this arrival.
@@ -192,13 +189,6 @@ impl Phi {
         }
         self.outages == Outages::Learn || arrival.arrived <= self.deadline(history)
     }
-}
-
-/// The mean and the standard deviation of the time between heartbeats, if some are lost. The number
-/// of heartbeats until one arrives has a geometric distribution.
-fn gaps_with_loss(interval: f64, loss: f64) -> (f64, f64) {
-    let delivered_share = 1.0 - loss;
-    (interval / delivered_share, interval * loss.sqrt() / delivered_share)
 }
 
 impl Detector for Phi {
@@ -279,7 +269,7 @@ impl DetectorFacts for Phi {
     /// A timeout that has almost settled can still have quite another rate of mistakes.
     fn time_to_steady_state(&self, interval: Span, arriving_share: f64) -> Span {
         let skips_outages = self.outages == Outages::Skip;
-        if skips_outages && self.can_lose_tolerance(interval, arriving_share) {
+        if skips_outages && self.can_lose_tolerance(interval) {
             return Span::LONGEST;
         }
         // If long gaps are ignored, the heartbeat before may have to arrive, too.
@@ -308,9 +298,12 @@ impl DetectorFacts for Phi {
         const RARE_DEVIATIONS: f64 = 5.0;
 
         let interval = steady.interval.seconds();
+        let delivered_share = 1.0 - steady.loss;
         // The difference of two independent latencies has twice the variance of one.
         let jitter_deviation = core::f64::consts::SQRT_2 * steady.latency_deviation;
-        let (mean, loss_deviation) = gaps_with_loss(interval, steady.loss);
+        // The number of heartbeats until one arrives has a geometric distribution.
+        let mean = interval / delivered_share;
+        let loss_deviation = interval * steady.loss.sqrt() / delivered_share;
         if !mean.is_finite()
             || !steady.mean_latency.is_finite()
             || MIN_DEVIATIONS_PER_INTERVAL * jitter_deviation > interval

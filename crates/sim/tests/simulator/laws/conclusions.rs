@@ -124,7 +124,7 @@ fn phi_only_has_a_rate_with_a_window_full_of_typical_intervals() {
         // A window without a long gap lets no other one in.
         ("", &["detector.outages=skip"], false),
         ("", &["detector.outages=skip", "detector.acceptable_pause=1s"], true),
-        ("", &["detector.outages=skip", "network.loss=0.01"], true),
+        ("", &["detector.outages=skip", "network.transport=tcp"], false),
         // The window is full, but of calmer times.
         (late_loss, &[], false),
         (late_loss, &["duration=10h"], false),
