@@ -3,6 +3,7 @@
 use hbsim_base::units::Time;
 use hbsim_engine::control::RunControl;
 use hbsim_engine::history::Status;
+use hbsim_engine::metrics::{Estimates, Metric};
 use hbsim_engine::simulation::EngineOutput;
 use hbsim_engine::truth::StopReason;
 use hbsim_sim::scenario::Scenario;
@@ -634,4 +635,19 @@ fn clients_stay_with_what_works() {
             &[("failed_requests_false_positive", 0.0)],
         ),
     ]);
+}
+
+/// Two ways to calculate the same chance of a failure can differ by rounding.
+#[test]
+fn clients_without_retries_retry_no_request() {
+    for nodes in [5, 7, 30, 100] {
+        let text = format!(
+            "duration = '10m'\ncluster.nodes = {nodes}\nclients.rate = '1000/s'\nnetwork.loss = 0.013
+            topology = {{ kind = 'centralized', interval = '1s' }}
+            detector = {{ kind = 'timeout', timeout = '20s' }}
+            faults = [{{ kind = 'crash', nodes = 'each', mtbf = '5m', for = '1m' }}]"
+        );
+        let run = first_run(&read_with(&text, project().into(), &[]));
+        assert_eq!(Estimates::of(&[run]).value(Metric::RetriedRequests), Some(0.0), "{nodes}");
+    }
 }

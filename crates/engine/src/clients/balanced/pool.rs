@@ -110,9 +110,9 @@ impl Pool {
         let served_share = (arriving_share - excess_share).max(0.0);
         tally.add_failed(FailureCause::Overload, requests * (arriving_share - served_share));
 
-        if served_share > 0.0 {
+        if served_share > 0.0 && clients.retries > 0 {
             let first_attempt_fails = (failing_nodes + unreachable_nodes) / nodes_in_service;
-            // Without retries both chances are equal, and rounding must not make a negative count.
+            // With one node both chances are equal, and rounding must not make a negative count.
             let saved_by_retry = (first_attempt_fails - failed_share).max(0.0);
             tally.outcome.retried += requests * saved_by_retry * served_share / arriving_share;
         }
