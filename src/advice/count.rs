@@ -25,6 +25,8 @@ const MOST_BYTES: f64 = 5e8;
 /// What plain runs of a setting have counted.
 pub(crate) struct Count {
     pub false_positives: Bounds,
+    /// Whether a longer run would have as many per day.
+    pub has_rate: bool,
     pub runs: u32,
     /// The measured time of all runs together.
     pub simulated_s: f64,
@@ -44,6 +46,7 @@ impl Count {
         Count {
             findings,
             false_positives: estimates.get(Metric::FalsePositives).into(),
+            has_rate: estimates.get(Metric::FalsePositivesPerNodeDay).is_some(),
             runs: records.len() as u32,
             simulated_s: records.iter().map(|run| run.counted_s).sum(),
         }

@@ -122,7 +122,7 @@ pub(super) fn assumptions(advice: &Advice) -> Vec<String> {
 
 /// The count of false positives, and what it rests on.
 pub(super) fn basis_of_count(advice: &Advice) -> String {
-    let Count { false_positives, simulated_s, runs, .. } = advice.count;
+    let Count { false_positives, has_rate, simulated_s, runs, .. } = advice.count;
     let which = if advice.count_before.is_some() { "the new" } else { "your" };
     let mut text = format!(
         "With {which} settings, the whole cluster had {} in {}",
@@ -132,7 +132,9 @@ pub(super) fn basis_of_count(advice: &Advice) -> String {
     if advice.scenario.topology_properties().speed.follows_sample {
         text += ", counted in a sample of the nodes and scaled up";
     }
-    if false_positives.value == 0.0 {
+    if false_positives.value == 0.0 && !has_rate {
+        text += ". That gives no upper limit per day, because a longer run may behave differently";
+    } else if false_positives.value == 0.0 {
         let per_day =
             round_with(false_positives.high / simulated_s * SECONDS_PER_DAY, 2, f64::ceil);
         text += &format!(". This count has an upper limit of {} a day", format_number(per_day));
