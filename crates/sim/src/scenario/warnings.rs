@@ -181,6 +181,17 @@ fn keys_without_effect(scenario: &Scenario) -> Vec<String> {
         );
     }
 
+    let crashes = scenario.faults.iter().filter(|fault| fault.is_crash());
+    let crashes = Vec::from_iter(crashes.filter_map(FaultConfig::timing));
+    let is_in_warmup =
+        |crash: &&FaultTiming| crash.period().is_none() && crash.latest_start() < scenario.warmup;
+    if !crashes.is_empty() && crashes.iter().all(is_in_warmup) {
+        warnings.push(
+            "all crashes happen during the warm-up, so their detection time is not measured: \
+             give them a later `at`",
+        );
+    }
+
     if let TopologyConfig::Pull(pull) = &scenario.topology
         && pull.connect_within.is_some()
         && !scenario.has_handshakes()
