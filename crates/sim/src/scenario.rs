@@ -741,7 +741,8 @@ impl Scenario {
     }
 
     /// Whether the runs are representative of the long term. For that, each fault must either last
-    /// all the time, or recur often enough, and a restart must take less time than a run.
+    /// all the time, or recur often enough. A restart must take less time than a run, and the
+    /// detector must have settled.
     pub(crate) fn shows_long_term(&self) -> bool {
         /// How often a recurring fault must be expected in all runs together.
         const MIN_OCCURRENCES: f64 = 10.0;
@@ -752,6 +753,7 @@ impl Scenario {
                 || fault.as_permanent(self.warmup..self.duration).is_some()
         });
         are_faults_typical
+            && !self.settles_late()
             && self.unsteady_faults().all(FaultConfig::stops_nodes)
             && self.restart_policy().is_none_or(|restart| restart.takes < self.duration)
     }

@@ -445,7 +445,7 @@ fn with_backlog(formula: MetricFormula) -> Definition {
 
 /// A metric for clients whose faults are typical of a month.
 fn in_long_term(formula: MetricFormula) -> Definition {
-    formula.only_if(|run| run.possible.stands_for_long_term)
+    Definition { applies: |run| run.possible.stands_for_long_term, ..if_recurring(formula) }
 }
 
 /// The number of false positives with this cause. `CAUSE` is an index into [`Cause::ALL`]. It is a

@@ -26,7 +26,9 @@ pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
     // A node that stays marked down has one false positive, however long the run is.
     let stuck = sum(|run| run.outcome.stuck_down as f64);
     let are_many_stuck = stuck > RATE_TOLERANCE * false_positives.min(sum(|run| run.nodes));
-    if possible.unsteady_disturbances || are_many_stuck || has_trend(runs) {
+    // A cluster that does not recover would spend nearly all of a longer run in its collapse.
+    let ends_in_collapse = runs.iter().any(|run| run.collapse().is_final);
+    if possible.unsteady_disturbances || are_many_stuck || ends_in_collapse || has_trend(runs) {
         return false;
     }
     if false_positives == 0.0 {

@@ -354,3 +354,24 @@ fn the_start_is_counted_apart_unless_the_node_stays_down() {
         assert_within(&results, FalsePositives, counted..=counted);
     }
 }
+
+/// Without these conditions, it was up to 300 times too low, or nine times too high.
+#[test]
+fn failed_requests_only_have_a_rate_per_month_if_later_hours_are_like_the_first() {
+    let crashes = "{ kind = 'crash', nodes = 'each', mtbf = '20m', for = '30s' }";
+    let slow_learner = "detector={kind='phi',first_estimate='1m'}";
+    let backlog = "clients={rate='390/s',capacity='100/s',backlog=100000,timeout='2s'}";
+    for (changes, has_rate) in [
+        (&[][..], true),
+        (&["detector={kind='percentile',timeout='4s'}"], false),
+        (&[slow_learner], false),
+        (&[slow_learner, "duration=6h", "replications=2"], false),
+        (&[slow_learner, "duration=30m", "warmup=18m"], true),
+        // Retries keep the cluster overloaded after the crash has ended.
+        (&[backlog, "clients.retries=3"], false),
+        (&[backlog, "clients.retries=3", "clients.rate=100/s"], true),
+    ] {
+        let results = five_nodes(crashes, &[&["clients.rate=100/s"], changes].concat());
+        assert_eq!(results.value(FailedRequestsPerMonth).is_some(), has_rate, "{changes:?}");
+    }
+}
