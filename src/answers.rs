@@ -25,6 +25,7 @@ mod explain;
 mod findings;
 mod harms;
 mod labels;
+mod learning;
 mod portable_scenario;
 mod predictions;
 pub(crate) mod rare_faults;

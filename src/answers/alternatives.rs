@@ -29,6 +29,7 @@ use super::causes::FAILURE_CAUSES;
 use super::expectations::{ExpectationResult, Grade};
 use super::findings::Finding;
 use super::harms::HARMS;
+use super::learning::UnfinishedLearning;
 use super::rare_faults::RareFault;
 use super::setup::{FaultLengths, conditions_text, fault_names};
 use super::uncertainty::{format_estimate, with_rounded_ends};
@@ -74,6 +75,7 @@ pub(crate) struct Alternative {
     /// Zero if its messages are too large to be sent.
     runs: u32,
     rare_faults: Vec<RareFault>,
+    learning: Option<UnfinishedLearning>,
     /// The first thing that went wrong in its runs, such as overload.
     finding: Option<Finding>,
     harms: Vec<Metric>,
@@ -126,6 +128,7 @@ impl Alternative {
             runs: summary.replications,
             node_seconds: f64::from(scenario.watched_nodes()) * measured.seconds(),
             rare_faults: summary.rare_faults.clone(),
+            learning: summary.learning,
             finding: summary.findings.first().copied(),
             harms: summary.harms.clone(),
             causes: [summary.main_causes(&summary.causes), summary.main_causes(&FAILURE_CAUSES)],

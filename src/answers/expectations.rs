@@ -151,6 +151,10 @@ pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) ->
         grade_estimate(expectation, estimate, summary)
     } else if let Some(note) = why_missed_despite_value(expectation, summary) {
         (Grade::Missed, note)
+    } else if let Some(learning) = summary.learning
+        && is_rate(metric)
+    {
+        (Grade::NotShown, learning.reason())
     } else {
         (Grade::NotShown, why_no_value(metric, summary).to_owned())
     };
@@ -230,11 +234,14 @@ fn is_detection_time(metric: Metric) -> bool {
     matches!(metric.formula(), MetricFormula::DetectionTime(..))
 }
 
+fn is_rate(metric: Metric) -> bool {
+    matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_))
+}
+
 /// Explains why the runs give no value for a metric.
 fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
-    let is_rate = matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));
     let is_by_cause = CAUSES.iter().any(|cause| cause.metric == metric);
-    if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
+    if is_rate(metric) && summary.estimate(Metric::QueryAccuracy).is_some() {
         "the rate may change in a longer run: set an expectation for false_positives_per_run, \
          or see \"When there is a rate\" in the reference of the metrics"
     } else if is_detection_time(metric)

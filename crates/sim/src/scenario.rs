@@ -692,12 +692,12 @@ impl Scenario {
         first_verdict.times(2) > self.duration || learning::can_hide_mistakes(self)
     }
 
-    /// How long the detector needs to learn, if that leaves so many false positives without a rate.
-    /// [`Span::LONGEST`] means that it may never finish.
-    pub fn unfinished_learning(&self, false_positives: f64) -> Option<Span> {
+    /// The warm-up that the detector needs, if its learning leaves so many false positives without
+    /// a rate. [`Span::LONGEST`] means that it may never finish.
+    pub fn warmup_to_learn(&self, false_positives: f64) -> Option<Span> {
         let matters = learning::can_hide_mistakes(self)
             || (false_positives > 0.0 && learning::can_add_mistakes(self));
-        matters.then(|| learning::time_to_steady_state(self))
+        if matters { learning::sufficient_warmup(self) } else { None }
     }
 
     /// Whether periodic faults shift against each other, and do not meet in all ways within a run.

@@ -13,6 +13,7 @@ use super::sentences::rare_faults_sentence;
 use super::{Alternatives, MAX_ROWS, OWN_SETTING, caveats};
 use crate::answers::charts::{is_zero_with_upper_limit, upper_bound};
 use crate::answers::expectations::Grade;
+use crate::answers::learning::UnfinishedLearning;
 use crate::answers::setup::{few_runs_note, few_runs_remark, list_text};
 
 /// The `notes` of the caller, and what else changes how the table must be read.
@@ -28,6 +29,10 @@ pub(crate) fn below_table(
     notes.extend(caveats::of_designs(rows));
     notes.extend(column_notes(rows, columns));
     notes.extend(mark_notes(rows));
+    // Any detector that still learns changes the counts. But if no warm-up helps, only a reader
+    // who misses the rate needs to know.
+    let shows_rate = columns.iter().any(|one| one.metric == Metric::FalsePositivesPerNodeDay);
+    notes.extend(learning_sentence(rows, |learning| shows_rate || learning.can_finish()));
     notes.extend(burst_sentence(rows));
     let is_sampled = rows.has_any(Metric::FollowedNodes);
     if is_sampled {
@@ -136,6 +141,19 @@ fn mark_notes(rows: &Alternatives) -> Vec<String> {
     sentences
 }
 
+/// Why rows have no rate. It names the longest warm-up, which is enough for the other rows, too.
+fn learning_sentence(
+    rows: &Alternatives,
+    is_of_interest: impl Fn(&UnfinishedLearning) -> bool,
+) -> Option<String> {
+    let unfinished = rows.all.iter().filter_map(|one| one.learning).filter(is_of_interest);
+    let slowest = unfinished.max_by_key(|learning| learning.warmup)?;
+    if rows.simulated().all(|one| one.learning.is_some()) {
+        return Some(slowest.sentence());
+    }
+    Some(format!("At least one {} has no rate per day, because {}.", rows.noun, slowest.reason()))
+}
+
 /// Why an interval of false positives is wide, for the first row in which it is.
 fn burst_sentence(rows: &Alternatives) -> Option<String> {
     rows.all.iter().find_map(|one| one.burst_sentence.clone())
@@ -144,6 +162,7 @@ fn burst_sentence(rows: &Alternatives) -> Option<String> {
 /// What readers of CSV and JSON should know about the numbers.
 pub(super) fn remarks(rows: &Alternatives) -> Vec<Remark> {
     let few_runs = rows.simulated().find_map(|one| few_runs_remark(one.runs));
-    let sentences = rare_faults_sentence(rows).into_iter().chain(burst_sentence(rows));
-    few_runs.into_iter().chain(sentences.map(Remark::for_data)).collect()
+    let sentences =
+        [rare_faults_sentence(rows), learning_sentence(rows, |_| true), burst_sentence(rows)];
+    few_runs.into_iter().chain(sentences.into_iter().flatten().map(Remark::for_data)).collect()
 }

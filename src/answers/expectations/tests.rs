@@ -102,6 +102,7 @@ fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult 
         rare_faults: Vec::new(),
         setting: Default::default(),
         findings: Vec::new(),
+        learning: None,
         burst_sentence: None,
         preset_omissions: Vec::new(),
         basis: Default::default(),

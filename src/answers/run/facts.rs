@@ -4,8 +4,7 @@
 //! Each has a function, which returns `None` if the row does not apply to the scenario.
 
 use hbsim_base::units::{
-    Span, byte_rate, counted, format_number, how_often_at_most, percent, short_duration,
-    short_number,
+    byte_rate, counted, format_number, how_often_at_most, percent, short_duration, short_number,
 };
 use hbsim_sim::model::SilentRegion;
 use hbsim_sim::results::{FLAP_WITHIN, Metric};
@@ -26,7 +25,6 @@ pub(super) fn facts(report: &RunReport<'_>) -> Vec<(String, String)> {
         ("observers", observers_fact(report)),
         ("already down", already_down_fact(report)),
         ("false positives", Some(false_positive_fact(report))),
-        ("rate per day", learning_fact(report)),
         ("at the start", start_fact(report)),
         ("wrong opinions", wrong_opinions_fact(report)),
         ("false downtime", false_downtime_fact(report)),
@@ -115,24 +113,6 @@ fn false_positive_fact(report: &RunReport<'_>) -> String {
         text += &format!(", {} per node-day", short_number(rate.value));
     }
     text
-}
-
-/// Why there is no rate, if the reason is a detector that still learns.
-fn learning_fact(report: &RunReport<'_>) -> Option<String> {
-    if report.value(Metric::FalsePositivesPerNodeDay).is_some() {
-        return None;
-    }
-    let learning = report.scenario.unfinished_learning(report.total(Metric::FalsePositives))?;
-    if learning == Span::LONGEST {
-        return Some("unknown, because the timeout of this detector may never settle".to_owned());
-    }
-    // Rounding up gives a warm-up that is long enough.
-    let minutes = (learning.seconds() / 60.0).ceil();
-    Some(if learning > report.scenario.warmup {
-        format!("unknown, because the detector needs warmup={minutes}m to learn")
-    } else {
-        format!("unknown, because a fault makes the detector learn again for {minutes} min")
-    })
 }
 
 fn start_fact(report: &RunReport<'_>) -> Option<String> {

@@ -11,6 +11,7 @@ use super::RunReport;
 use crate::answers::causes::{NamedCause, main_causes};
 use crate::answers::findings::failure_noun;
 use crate::answers::harms::{fails_over, node_seconds};
+use crate::answers::learning::UnfinishedLearning;
 use crate::answers::rare_faults::too_short_sentence;
 use crate::answers::setup::list_text;
 use crate::answers::uncertainty::NOTABLE_SHARE;
@@ -32,6 +33,7 @@ pub(super) fn answer(report: &RunReport<'_>) -> String {
         already_dead_sentence(report),
         // The false positives, and what they leave out.
         Some(false_positive_sentence(report)),
+        report.summary.learning.map(UnfinishedLearning::sentence),
         too_short_sentence(&report.summary.rare_faults),
         report.summary.burst_sentence.clone(),
     ];

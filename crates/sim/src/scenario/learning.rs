@@ -6,7 +6,7 @@
 //! when a node or its observer comes back after a failure.
 
 use hbsim_base::units::Span;
-use hbsim_engine::faults::{FaultConfig, FaultTiming};
+use hbsim_engine::faults::FaultConfig;
 use hbsim_engine::metrics::RATE_TOLERANCE;
 
 use super::Scenario;
@@ -26,6 +26,17 @@ pub(super) fn can_add_mistakes(scenario: &Scenario) -> bool {
     measured_learning_s(scenario, almost_all) > 0.0
 }
 
+/// The warm-up after which the detector has finished learning, or [`Span::LONGEST`] if it may never
+/// finish. `None` if the faults would prevent a rate even then.
+pub(super) fn sufficient_warmup(scenario: &Scenario) -> Option<Span> {
+    let after_failures =
+        scenario.faults.iter().filter_map(|fault| start_of_relearning(fault, scenario));
+    let last_start = after_failures.fold(start_of_usual_conditions(scenario), Span::max);
+    let would_help =
+        last_start < scenario.duration && scenario.unsteady_faults().all(FaultConfig::stops_nodes);
+    would_help.then(|| (last_start + time_to_steady_state(scenario)).min(Span::LONGEST))
+}
+
 /// For how many measured seconds the detector of the average member learns, if it always needs
 /// this long.
 fn measured_learning_s(scenario: &Scenario, learning: Span) -> f64 {
@@ -33,21 +44,22 @@ fn measured_learning_s(scenario: &Scenario, learning: Span) -> f64 {
         return 0.0;
     }
 
-    let mut last_change = Span::ZERO;
-    let mut after_failures_s = 0.0;
-    for fault in scenario.faults.iter().filter(|fault| !scenario.has_no_effect(fault)) {
-        let Some(timing) = fault.timing() else { continue };
-        if fault.is_steady(scenario.warmup..scenario.duration) && !is_single_failure(fault) {
-            last_change = last_change.max(calm_before(timing));
-        } else if fault.stops_nodes() {
-            after_failures_s += relearning_s(fault, timing, learning, scenario);
-        }
+    let mut seconds = measured_part_s(start_of_usual_conditions(scenario), learning, scenario);
+    for fault in &scenario.faults {
+        let Some(start) = start_of_relearning(fault, scenario) else { continue };
+        // If members differ, the one that fails may have all the false positives.
+        let times = if can_replace_observer(fault, scenario) || do_members_differ(scenario) {
+            occurrences(fault, scenario)
+        } else {
+            hits_per_member(fault, scenario)
+        };
+        seconds += times * measured_part_s(start, learning, scenario);
     }
-    measured_part_s(last_change, learning, scenario) + after_failures_s
+    seconds
 }
 
 /// How long the detector needs on the worst link. Zero if it does not learn.
-pub(super) fn time_to_steady_state(scenario: &Scenario) -> Span {
+fn time_to_steady_state(scenario: &Scenario) -> Span {
     let detector = scenario.detector.kind.implementation();
     if !detector.learns() {
         return Span::ZERO;
@@ -80,47 +92,50 @@ fn arriving_share(scenario: &Scenario) -> f64 {
     }
 }
 
-fn is_single_failure(fault: &FaultConfig) -> bool {
-    fault.failure_timing().is_some_and(|timing| timing.period().is_none())
+/// Whether a fault lasts or recurs, so that the detector learns it as a part of the usual conditions.
+fn is_usual(fault: &FaultConfig, scenario: &Scenario) -> bool {
+    let is_single_failure = fault.failure_timing().is_some_and(|timing| timing.period().is_none());
+    fault.is_steady(scenario.warmup..scenario.duration)
+        && !is_single_failure
+        && !scenario.has_no_effect(fault)
 }
 
-/// How long a run lacks a fault that then lasts or recurs. The wait for one period is as usual.
-fn calm_before(timing: &FaultTiming) -> Span {
-    let start = timing.latest_start();
-    start - timing.period().unwrap_or_default().min(start)
+/// When the last of the usual faults has begun. The wait for one period is as usual as the fault.
+fn start_of_usual_conditions(scenario: &Scenario) -> Span {
+    let usual = scenario.faults.iter().filter(|fault| is_usual(fault, scenario));
+    let starts = usual.filter_map(FaultConfig::timing).map(|timing| {
+        let start = timing.latest_start();
+        start - timing.period().unwrap_or_default().min(start)
+    });
+    starts.max().unwrap_or_default()
 }
 
-/// For how many measured seconds a failure makes the detector of the average member learn again.
-fn relearning_s(
-    failure: &FaultConfig,
-    timing: &FaultTiming,
-    learning: Span,
-    scenario: &Scenario,
-) -> f64 {
-    // Another node may take over from a monitor or a leader, and then learns about everybody.
-    let can_replace_observer = failure.implementation().affects_observers(&scenario.cluster())
-        || scenario.topology_properties().elects_leader;
+/// The latest time at which a failure makes a detector begin anew. `None` if it never does.
+fn start_of_relearning(failure: &FaultConfig, scenario: &Scenario) -> Option<Span> {
+    if !failure.stops_nodes() || is_usual(failure, scenario) {
+        return None;
+    }
+    let timing = failure.timing()?;
     let away_s = match failure {
         FaultConfig::Join(_) => 0.0,
         _ => length_s(failure, scenario),
     };
     let comes_back = away_s < scenario.duration.seconds();
-    if !comes_back && !can_replace_observer {
-        return 0.0;
+    if !comes_back && !can_replace_observer(failure, scenario) {
+        return None;
     }
 
-    let latest_start = match timing.period() {
+    Some(match timing.period() {
         Some(_) => scenario.duration,
         None if comes_back => timing.latest_start() + Span::from_seconds(away_s),
         None => timing.latest_start(),
-    };
-    // If members differ, the one that fails may have all the false positives.
-    let times = if can_replace_observer || do_members_differ(scenario) {
-        occurrences(failure, scenario)
-    } else {
-        hits_per_member(failure, scenario)
-    };
-    times * measured_part_s(latest_start, learning, scenario)
+    })
+}
+
+/// Another node may take over from a monitor or a leader, and then learns about everybody.
+fn can_replace_observer(failure: &FaultConfig, scenario: &Scenario) -> bool {
+    failure.implementation().affects_observers(&scenario.cluster())
+        || scenario.topology_properties().elects_leader
 }
 
 /// The seconds of learning that remain after the warm-up, at most the whole measured time.

@@ -1,0 +1,51 @@
+//! What an answer says if an adaptive detector was still learning while the runs were measured.
+//!
+//! Such a detector can make far more or far fewer mistakes than later, so the runs give no rate.
+
+use hbsim_base::units::Span;
+use hbsim_sim::results::{Estimates, Metric};
+use hbsim_sim::scenario::Scenario;
+
+const MINUTE: Span = Span::from_secs(60);
+
+/// A detector that needs a longer warm-up than its scenario has.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct UnfinishedLearning {
+    /// [`Span::LONGEST`] if no warm-up may be enough.
+    pub warmup: Span,
+    /// The duration that keeps the measured time as it is.
+    duration: Span,
+}
+
+impl UnfinishedLearning {
+    /// `None` if there is a rate, or if it is missing for another reason.
+    pub(super) fn of(scenario: &Scenario, estimates: &Estimates) -> Option<UnfinishedLearning> {
+        if estimates.get(Metric::FalsePositivesPerNodeDay).is_some() {
+            return None;
+        }
+        let needed = scenario.warmup_to_learn(estimates.total(Metric::FalsePositives))?;
+        let unit = if needed > MINUTE { MINUTE } else { Span::SECOND };
+        let warmup = unit.times(needed.nanos().div_ceil(unit.nanos()));
+        Some(UnfinishedLearning {
+            warmup,
+            duration: warmup + (scenario.duration - scenario.warmup),
+        })
+    }
+
+    pub(super) fn can_finish(self) -> bool {
+        self.warmup < Span::LONGEST
+    }
+
+    /// Why there is no rate, and how to get one.
+    pub(super) fn reason(self) -> String {
+        if !self.can_finish() {
+            return "the timeout of the detector may never settle".to_owned();
+        }
+        let UnfinishedLearning { warmup, duration } = self;
+        format!("the detector is still learning: use warmup={warmup} and duration={duration}")
+    }
+
+    pub(super) fn sentence(self) -> String {
+        format!("There is no rate per day, because {}.", self.reason())
+    }
+}
