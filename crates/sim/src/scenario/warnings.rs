@@ -181,7 +181,9 @@ fn keys_without_effect(scenario: &Scenario) -> Vec<String> {
         );
     }
 
-    let crashes = scenario.faults.iter().filter(|fault| fault.is_crash());
+    let crashes = scenario.faults.iter().filter(|fault| {
+        fault.is_crash() && fault.can_hit_below(scenario.watched_nodes(), scenario.cluster())
+    });
     let crashes = Vec::from_iter(crashes.filter_map(FaultConfig::timing));
     let is_in_warmup =
         |crash: &&FaultTiming| crash.period().is_none() && crash.latest_start() < scenario.warmup;
