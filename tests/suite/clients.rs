@@ -66,9 +66,9 @@ fn failed_requests_per_month_need_faults_that_go_on() {
         ("every='1m',for='30s'", RESTART, false),
     ] {
         let faults = format!("faults=[{{kind='crash',nodes='each',{crash}}}]");
+        let changes = ["--set", &faults, "--set", actions, "--set", "duration=20m"];
         let output =
-            hbsim_ok(&["run", "hung-node", "--set", &faults, "--set", actions, "--format", "csv"])
-                .stdout;
+            hbsim_ok(&[&["run", "hung-node", "--format", "csv"], &changes[..]].concat()).stdout;
         assert_eq!(output.contains("failed_requests_per_month"), has_value, "{crash} {actions}");
     }
 }

@@ -741,8 +741,8 @@ impl Scenario {
     }
 
     /// Whether the runs are representative of the long term. For that, each fault must either last
-    /// all the time, or recur often enough. A restart must take less time than a run, and the
-    /// detector must have settled.
+    /// all the time, or recur often enough. The detector and the number of failed nodes must have
+    /// settled.
     pub(crate) fn shows_long_term(&self) -> bool {
         /// How often a recurring fault must be expected in all runs together.
         const MIN_OCCURRENCES: f64 = 10.0;
@@ -755,7 +755,7 @@ impl Scenario {
         are_faults_typical
             && !self.settles_late()
             && self.unsteady_faults().all(FaultConfig::stops_nodes)
-            && self.restart_policy().is_none_or(|restart| restart.takes < self.duration)
+            && !lasting_changes::do_outages_build_up(self)
     }
 
     /// The words with which results name the conditions: `on a quiet network`.

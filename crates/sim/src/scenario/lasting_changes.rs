@@ -38,6 +38,19 @@ pub(crate) fn can_leader_settle(scenario: &Scenario) -> bool {
     scenario.topology_properties().elects_leader && do_members_differ(scenario)
 }
 
+/// A run begins with all nodes up. It takes as long as an outage lasts until as many are away as in
+/// the long term, and until their outages overlap as often.
+pub(super) fn do_outages_build_up(scenario: &Scenario) -> bool {
+    let recurring = scenario
+        .faults
+        .iter()
+        .filter(|fault| fault.timing().is_some_and(|timing| timing.period().is_some()));
+    let restart_s = scenario.restart_policy().map_or(0.0, |restart| restart.takes.seconds());
+    let longest_s = recurring.map(|fault| length_s(fault, scenario)).fold(restart_s, f64::max);
+    let in_time = scenario.warmup + (scenario.duration - scenario.warmup).fraction(RATE_TOLERANCE);
+    longest_s > in_time.seconds()
+}
+
 /// How many runs it takes until failures have hit all special groups about equally.
 ///
 /// If four random nodes of five crash, three runs may never spare the one with the bad link.

@@ -367,6 +367,10 @@ fn failed_requests_only_have_a_rate_per_month_if_later_hours_are_like_the_first(
         (&[slow_learner], false),
         (&[slow_learner, "duration=6h", "replications=2"], false),
         (&[slow_learner, "duration=30m", "warmup=18m"], true),
+        // All nodes are down at once much more often than in the first minutes.
+        (&["faults.0.for=20m"], false),
+        (&["faults.0.for=20m", "duration=30m", "warmup=20m"], true),
+        (&["actions.restart.takes=8m"], false),
         // Retries keep the cluster overloaded after the crash has ended.
         (&[backlog, "clients.retries=3"], false),
         (&[backlog, "clients.retries=3", "clients.rate=100/s"], true),
