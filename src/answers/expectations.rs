@@ -244,6 +244,11 @@ fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
     if is_rate(metric) && summary.estimate(Metric::QueryAccuracy).is_some() {
         "the rate may change in a longer run: set an expectation for false_positives_per_run, \
          or see \"When there is a rate\" in the reference of the metrics"
+    } else if metric == Metric::FailedRequestsPerMonth
+        && summary.estimate(Metric::FailedRequests).is_some()
+    {
+        "these runs may not be typical of a month: use a warmup and a longer duration, or see \
+         failed_requests_per_month in the reference of the metrics"
     } else if is_detection_time(metric)
         && summary.estimates.total(Metric::AlreadyDead) > 0.0
         && summary.estimates.total(Metric::AlreadyDead) == summary.estimates.total(Metric::Crashes)

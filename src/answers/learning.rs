@@ -6,8 +6,6 @@ use hbsim_base::units::Span;
 use hbsim_sim::results::{Estimates, Metric};
 use hbsim_sim::scenario::Scenario;
 
-const MINUTE: Span = Span::from_secs(60);
-
 /// A detector that needs a longer warm-up than its scenario has.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct UnfinishedLearning {
@@ -23,9 +21,7 @@ impl UnfinishedLearning {
         if estimates.get(Metric::FalsePositivesPerNodeDay).is_some() {
             return None;
         }
-        let needed = scenario.warmup_to_learn(estimates.total(Metric::FalsePositives))?;
-        let unit = if needed > MINUTE { MINUTE } else { Span::SECOND };
-        let warmup = unit.times(needed.nanos().div_ceil(unit.nanos()));
+        let warmup = scenario.warmup_to_learn(estimates.total(Metric::FalsePositives))?;
         Some(UnfinishedLearning {
             warmup,
             duration: warmup + (scenario.duration - scenario.warmup),
@@ -41,7 +37,9 @@ impl UnfinishedLearning {
         if !self.can_finish() {
             return "the timeout of the detector may never settle".to_owned();
         }
-        let UnfinishedLearning { warmup, duration } = self;
+        // Without spaces, the values can be pasted into a command.
+        let [warmup, duration] =
+            [self.warmup, self.duration].map(|time| time.to_string().replace(' ', ""));
         format!("the detector is still learning: use warmup={warmup} and duration={duration}")
     }
 

@@ -13,6 +13,8 @@ use super::Scenario;
 use super::lasting_changes::{do_members_differ, hits_per_member, length_s, occurrences};
 use super::steady_state::chance_of_no_news;
 
+const MINUTE: Span = Span::from_secs(60);
+
 /// Whether learning takes so much of the measured time that it can hide false positives.
 pub(super) fn can_hide_mistakes(scenario: &Scenario) -> bool {
     let measured_s = (scenario.duration - scenario.warmup).seconds();
@@ -26,15 +28,41 @@ pub(super) fn can_add_mistakes(scenario: &Scenario) -> bool {
     measured_learning_s(scenario, almost_all) > 0.0
 }
 
-/// The warm-up after which the detector has finished learning, or [`Span::LONGEST`] if it may never
-/// finish. `None` if the faults would prevent a rate even then.
+/// A round warm-up after which the detector has finished learning, or [`Span::LONGEST`] if it may
+/// never finish. `None` if the faults would prevent a rate even then.
 pub(super) fn sufficient_warmup(scenario: &Scenario) -> Option<Span> {
-    let after_failures =
-        scenario.faults.iter().filter_map(|fault| start_of_relearning(fault, scenario));
-    let last_start = after_failures.fold(start_of_usual_conditions(scenario), Span::max);
-    let would_help =
-        last_start < scenario.duration && scenario.unsteady_faults().all(FaultConfig::stops_nodes);
-    would_help.then(|| (last_start + time_to_steady_state(scenario)).min(Span::LONGEST))
+    let measured = scenario.duration - scenario.warmup;
+    let mut proposal = scenario.clone();
+    // A later end of the run can reveal the end of a fault, once for each of them.
+    for _ in 0..scenario.faults.len() + 2 {
+        let needed = end_of_learning(&proposal)?;
+        if needed == Span::LONGEST {
+            return Some(needed);
+        }
+        if needed <= proposal.warmup {
+            return Some(proposal.warmup);
+        }
+        let unit = if needed > MINUTE { MINUTE } else { Span::SECOND };
+        proposal.warmup = unit.times(needed.nanos().div_ceil(unit.nanos()));
+        proposal.duration = proposal.warmup + measured;
+    }
+    None
+}
+
+/// `None` if the detector never has usual conditions for long.
+fn end_of_learning(scenario: &Scenario) -> Option<Span> {
+    if !scenario.unsteady_faults().all(FaultConfig::stops_nodes) {
+        return None;
+    }
+    let mut last_start = start_of_usual_conditions(scenario);
+    for fault in &scenario.faults {
+        let Some(start) = start_of_relearning(fault, scenario) else { continue };
+        if !is_single_failure(fault) {
+            return None;
+        }
+        last_start = last_start.max(start);
+    }
+    Some((last_start + time_to_steady_state(scenario)).min(Span::LONGEST))
 }
 
 /// For how many measured seconds the detector of the average member learns, if it always needs
@@ -94,10 +122,13 @@ fn arriving_share(scenario: &Scenario) -> f64 {
 
 /// Whether a fault lasts or recurs, so that the detector learns it as a part of the usual conditions.
 fn is_usual(fault: &FaultConfig, scenario: &Scenario) -> bool {
-    let is_single_failure = fault.failure_timing().is_some_and(|timing| timing.period().is_none());
     fault.is_steady(scenario.warmup..scenario.duration)
-        && !is_single_failure
+        && !is_single_failure(fault)
         && !scenario.has_no_effect(fault)
+}
+
+fn is_single_failure(fault: &FaultConfig) -> bool {
+    fault.failure_timing().is_some_and(|timing| timing.period().is_none())
 }
 
 /// When the last of the usual faults has begun. The wait for one period is as usual as the fault.
