@@ -89,6 +89,7 @@ def phi_or_timeout(lesson: SimpleNamespace) -> None:
     expect(lesson.fixed.set_index("timeout_s").detection_s_mean[1.5], about=1.0, within=0.05)
 
     rate = lesson.losses.set_index("loss").false_positives_per_node_day
+    assert rate.notna().all(), "a point is missing from the chart"
     expect(rate[0.02], about=1630, within=40)
     expect(86_400 * 0.98 / rate[0.02], about=52, within=2)
     expect(rate[0.1], about=272, within=20)
