@@ -169,7 +169,7 @@ impl Phi {
 
     /// Whether long gaps can get into the window at first, and then keep the timeout long enough
     /// for more of them. If outages are skipped, that ends for good when chance brings a window
-    /// without them, which can take any time. A margin that covers a lost heartbeat prevents this.
+    /// without them, which can take any time.
     fn can_lose_tolerance(&self, interval: Span) -> bool {
         let shortest_timeout = self.timeout_after(interval.seconds(), 0.0);
         shortest_timeout <= interval.times(2)
