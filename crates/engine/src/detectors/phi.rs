@@ -167,15 +167,6 @@ impl Phi {
         }
     }
 
-    /// Whether long gaps can get into the window at first, and then keep the timeout long enough
-    /// for more of them. If outages are skipped, that ends for good when chance brings a window
-    /// without them, which can take any time.
-    fn can_lose_tolerance(&self, interval: Span) -> bool {
-        let shortest_timeout = self.timeout_after(interval.seconds(), 0.0);
-        shortest_timeout <= interval.times(2)
-            || (self.starts_far_off(interval) && self.first_estimate > interval)
-    }
-
     /// Whether to learn the interval that ends with this arrival.
     #[inline]
     fn is_learned(
@@ -268,12 +259,14 @@ impl DetectorFacts for Phi {
 
     /// A timeout that has almost settled can still have quite another rate of mistakes.
     fn time_to_steady_state(&self, interval: Span, arriving_share: f64) -> Span {
-        let skips_outages = self.outages == Outages::Skip;
-        if skips_outages && self.can_lose_tolerance(interval) {
+        // The timeout then decides which gaps are learned. A long gap that gets in by chance keeps
+        // it long enough for more of them, and a window without one keeps them all out. A change
+        // between these two states can take any time.
+        if self.outages == Outages::Skip {
             return Span::LONGEST;
         }
         // If long gaps are ignored, the heartbeat before may have to arrive, too.
-        let ignores_long_gaps = skips_outages || self.max_interval.is_some();
+        let ignores_long_gaps = self.max_interval.is_some();
         let learned_share = arriving_share * if ignores_long_gaps { arriving_share } else { 1.0 };
         time_to_fill_window(self.window, interval, learned_share)
     }

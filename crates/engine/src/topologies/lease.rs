@@ -254,6 +254,7 @@ impl Topology for Lease {
         properties.authority = Authority::Protocol;
         properties.needed_to_decide = NeededToDecide::only(1, NodeRole::Monitor);
         properties.reacts_to_opinions = true;
+        properties.watches_anew_after_verdict = true;
         properties.heartbeats.are_relayed = !self.store_watches();
         properties.heartbeats.need_confirmation = true;
         properties.elects_leader = true;

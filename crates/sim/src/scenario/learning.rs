@@ -3,7 +3,8 @@
 //! For example, phi calculates its timeout from the last 1000 intervals. Until all of them come
 //! from the conditions that hold in the long term, it can make far more mistakes than later, or
 //! none at all. So it learns at the start of a run, again when a lasting fault begins, and again
-//! when a node or its observer comes back after a failure.
+//! when a node or its observer comes back after a failure. If its own mistakes decide what it
+//! learns, it may never finish.
 
 use hbsim_base::units::Span;
 use hbsim_engine::faults::FaultConfig;
@@ -93,7 +94,17 @@ fn time_to_steady_state(scenario: &Scenario) -> Span {
         return Span::ZERO;
     }
     let gap = Span::from_seconds(scenario.time_scale().gap);
-    detector.time_to_steady_state(gap, arriving_share(scenario))
+    let learning = detector.time_to_steady_state(gap, arriving_share(scenario));
+    if !learning.is_zero() && do_mistakes_erase_history(scenario) {
+        return Span::LONGEST;
+    }
+    learning
+}
+
+/// Then a detector cannot learn from a long gap that it has taken for a crash. It repeats that
+/// mistake until it survives such a gap by chance, which can take any time.
+fn do_mistakes_erase_history(scenario: &Scenario) -> bool {
+    scenario.restart_policy().is_some() || scenario.topology_properties().watches_anew_after_verdict
 }
 
 /// About which share of the heartbeats arrives on the worst link. A link that delivers nothing does

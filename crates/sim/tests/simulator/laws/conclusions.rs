@@ -1,5 +1,7 @@
 //! Causes, missed crashes and rates claim no more than the runs show.
 
+use hbsim_base::statistics::Bounds;
+use hbsim_engine::metrics::Estimates;
 use hbsim_engine::metrics::Metric::*;
 
 use super::{assert_within, five_nodes};
@@ -123,7 +125,7 @@ fn phi_only_has_a_rate_with_a_window_full_of_typical_intervals() {
         ("{ kind = 'pause', nodes = 'each', mtbf = '10s', for = '5s' }", &[], false),
         // A window without a long gap lets no other one in.
         ("", &["detector.outages=skip"], false),
-        ("", &["detector.outages=skip", "detector.acceptable_pause=1s"], true),
+        ("", &["detector.outages=skip", "detector.acceptable_pause=1s"], false),
         ("", &["detector.outages=skip", "network.transport=tcp"], false),
         // The window is full, but of calmer times.
         (late_loss, &[], false),
@@ -154,6 +156,77 @@ fn phi_only_has_a_rate_with_a_window_full_of_typical_intervals() {
         let rate = five_nodes(fault, &[&usual, changes].concat()).value(FalsePositivesPerNodeDay);
         assert_eq!(rate.is_some(), has_rate, "{fault} with {changes:?}");
     }
+}
+
+/// Ten minutes after half an hour, and after five hours. The pauses are slightly longer than the
+/// shortest timeout of the detector, so it matters most what it learns from them.
+fn early_and_late(changes: &[&str]) -> [Estimates; 2] {
+    let pauses = "{ kind = 'pause', nodes = 'each', mtbf = '1m', for = '4700ms' }";
+    let usual = ["detector={kind='phi',acceptable_pause='3s'}", "network.loss=0.01"];
+    [["warmup=30m", "duration=40m"], ["warmup=300m", "duration=310m"]]
+        .map(|minutes| five_nodes(pauses, &[&usual, changes, &minutes].concat()))
+}
+
+#[test]
+fn a_detector_has_no_rate_if_its_own_mistakes_decide_what_it_learns() {
+    for (change, settles) in [
+        ("detector.outages=learn", true),
+        ("detector.outages=skip", false),
+        ("detector.distribution=logistic", false),
+        ("actions.restart.takes=5s", false),
+        ("topology={kind='lease',interval='1s'}", false),
+    ] {
+        let [early, late] = early_and_late(&[change, "clients.rate=100/s"]);
+        let has_improved = early.total(FalsePositives) > 2.0 * late.total(FalsePositives);
+        assert_eq!(has_improved, !settles, "{change}");
+        for rate in [FalsePositivesPerNodeDay, FailedRequestsPerMonth] {
+            assert_eq!(early.value(rate).is_some(), settles, "{change}");
+            assert_eq!(late.value(rate).is_some(), settles, "{change}");
+        }
+    }
+}
+
+/// Law 5 over a longer time than generated scenarios can afford.
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn the_rate_of_a_detector_that_learns_is_the_same_hours_later() {
+    let detectors = [
+        "detector.outages=learn",
+        "detector.outages=skip",
+        "detector.max_interval=5s",
+        "detector={kind='chen',margin='4s'}",
+        "detector={kind='bertier'}",
+    ];
+    let designs: [&[&str]; 12] = [
+        &[],
+        &[PULL],
+        &["topology={kind='peers',interval='1s'}"],
+        &["topology={kind='gossip',interval='1s',avoid='dead'}"],
+        &["topology={kind='hierarchical',groups=2,coordinators=2}", "faults.0.nodes=everybody"],
+        &["topology={kind='leader',interval='1s',election_timeout=['5s','7s']}"],
+        &["topology={kind='lease',interval='1s'}"],
+        &["topology.monitors=2", "topology.redundancy=standby", "faults.0.nodes=everybody"],
+        &["topology.acknowledge=true", "topology.expiry_is_final=true"],
+        &["verdict.probation=1m"],
+        &["verdict.limit={rate='10/h',burst=2}"],
+        &["actions.restart.takes=5s"],
+    ];
+
+    let mut compared = 0;
+    for detector in detectors {
+        for design in designs {
+            let changes = [&[detector], design].concat();
+            let rates = early_and_late(&changes).map(|one| one.get(FalsePositivesPerNodeDay));
+            let [Some(early), Some(late)] = rates else { continue };
+            let [early, late] = [early, late].map(|rate| Bounds::from(Some(rate)));
+            assert!(
+                early.low <= late.high && late.low <= early.high,
+                "{changes:?}: {early:?} early, {late:?} late"
+            );
+            compared += 1;
+        }
+    }
+    assert!(2 * compared >= detectors.len() * designs.len(), "only {compared} have a rate");
 }
 
 #[test]
