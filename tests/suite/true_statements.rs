@@ -104,7 +104,11 @@ fn sentences_agree_with_the_runs() {
             "A crash was added",
             "",
         ),
-        ("compare b.toml kafka-consumer --all --replications=1", "In the real system", ""),
+        (
+            "compare b.toml kafka-consumer --all --replications=1",
+            "For kafka-consumer: In the real system",
+            "",
+        ),
         (
             "run b.toml --set=topology=lease \
              --set=faults=[{kind='crash',nodes='leader',at='20s',for='10s'}] \
@@ -127,8 +131,56 @@ fn sentences_agree_with_the_runs() {
             "split_brain_s",
             "",
         ),
+        (
+            "sweep b.toml --set=clients.rate=100000/s --set=loss=0.2 \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --sweep=timeout=2s,3s,4s --sweep=interval=500ms,1s",
+            "the confidence intervals of failed requests",
+            "",
+        ),
+        (
+            "show b.toml --resolved \
+             --set=sweep.cases.a={'cluster.nodes'=20,'cluster.regions'={a=1,b=3}}",
+            "a = 5 b = 15",
+            "",
+        ),
+        (
+            "run 1-packet-loss --set=network.latency={kind='exponential',mean='5ms'}",
+            "because network.latency must not change",
+            "",
+        ),
+        ("tune b.toml --in=quiet --survive=partition=5s", "survives an outage of", ""),
+        ("tune --help", "--chart", "--show"),
     ];
     check("sentences", &rows);
+}
+
+#[test]
+fn a_comparison_gives_the_notes_on_the_conditions_of_each_scenario() {
+    let folder = folder_with_scenario("notes");
+    let conditions = "conditions = { name = 'office', notes = ['Measured on a holiday.'] }";
+    fs::write(folder.join("office.toml"), format!("{SCENARIO}{conditions}"))
+        .expect("it can be written");
+    let answer = hbsim_in(&folder, "compare b.toml office.toml --replications=1").stdout;
+    assert!(answer.contains("For office: Measured on a holiday."), "{answer}");
+}
+
+#[test]
+fn each_form_of_an_answer_blames_the_store_of_a_lease() {
+    let dead_store = "b.toml --set=topology=lease \
+        --set=faults=[{kind='crash',nodes='m0',at='20s',for='30s'}]";
+    for (command, options, words) in [
+        ("run", "", "(an unavailable store or observer)"),
+        ("run", "--format=csv", "an unavailable store"),
+        ("sweep", "--sweep=timeout=3s,4s", "an unavailable store"),
+        (
+            "run",
+            "--report=c.svg --chart=false-positives --set=poll_every=['1s','1s']",
+            ">an unavailable store",
+        ),
+    ] {
+        check("store", &[(&format!("{command} {dead_store} {options}"), words, "")]);
+    }
 }
 
 #[test]

@@ -108,6 +108,19 @@ test("an edited scenario can be brought back after another one was chosen", asyn
   await expect(editor(page)).toContainText("# mine");
 });
 
+test("the address of an edit does not overwrite that of a link which was followed at once", async ({ page }) => {
+  await page.clock.install();
+  await open(page, QUICK_SCENARIO);
+  await expect(score(page)).toBeVisible();
+  await page.clock.pauseAt(Date.now() + 60_000);
+  // On a busy machine, the page hears of the new address only after its timers have run.
+  await page.evaluate(() => addEventListener("hashchange", (event) => event.stopImmediatePropagation(), true));
+  await editor(page).fill(`# mine\n${SMALL}`);
+  await page.getByRole("link", { name: /^game/ }).click();
+  await page.clock.runFor(1000);
+  await expect(page).toHaveURL(/scenario=game/);
+});
+
 for (const [bytes, message] of [
   [[0x7f, 0x45, 0x4c, 0x46, 0, 0, 1], "photo is not a text file"],
   [[0x1f, 0x8b, 9, 9], "photo is a damaged gzip file"],

@@ -186,6 +186,15 @@ fn the_first_case_has_the_results_of_a_file_with_its_values() {
 }
 
 #[test]
+fn an_impossible_first_case_is_not_replaced_by_the_next() {
+    let folder = tiny_scenarios("impossible-first-case");
+    let cases = "sweep.cases={a={quorum=5},b={}}";
+    let output = hbsim_in(&folder, &format!("compare lossy.toml --topologies=pull --set={cases}"));
+    assert_eq!(output.code, Some(2));
+    assert!(output.stderr.contains("cannot reach a quorum of 5"), "{}", output.stderr);
+}
+
+#[test]
 fn no_form_of_run_passes_what_a_plain_run_would_fail() {
     let folder = tiny_scenarios("grades");
     for (arguments, code, words) in [
@@ -194,6 +203,8 @@ fn no_form_of_run_passes_what_a_plain_run_would_fail() {
         ("exercise.toml --set=expect=[]", 1, "expect must not change"),
         ("exercise.toml --set=timeout=9s", 1, "detector.timeout must not change"),
         ("sizes.toml lossy.toml", 2, "run it alone"),
+        ("sizes.toml --out=stored", 1, "1 of 2 cases"),
+        ("stored lossy.toml", 2, "run it alone"),
         ("sizes.toml --traffic --out=traffic", 2, "would not be checked"),
         ("impossible.toml", 1, "impossible"),
         ("sizes-exercise.toml", 1, "1 of 2 cases"),

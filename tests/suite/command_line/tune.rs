@@ -487,3 +487,17 @@ fn a_setting_that_survives_a_log_has_no_false_positive_in_a_plain_run() {
         assert!(!result["answer"].to_string().contains("never detected"), "{result}");
     }
 }
+
+/// With a short history, phi would learn enough from the first pause to survive a longer one.
+#[test]
+fn a_log_is_replayed_when_the_window_of_phi_is_full() {
+    let phi = "gc-pauses --nodes 2 --in quiet --set detector={kind='phi',acceptable_pause='3s'}";
+    for (second, is_survived) in [("3400ms", true), ("4s", false)] {
+        let events = format!(
+            "{{at='10s',kind='pause',for='3400ms'}},{{at='30s',kind='pause',for='{second}'}}"
+        );
+        let log = format!("kind='replay',nodes='each',period='1h',events=[{events}]");
+        let answer = tune(&format!("{phi} --set faults=[{{{log}}}]")).stdout;
+        assert_eq!(!answer.contains("do not survive a replay"), is_survived, "{answer}");
+    }
+}

@@ -117,10 +117,10 @@ impl Task<'_> {
         let names_after = self.folder.names();
         assert!(expected.is_some());
         let mut operations = 0;
-        // The first two are the worst error and the worst kill.
-        let mut failures = vec!["full", "torn-kill"];
+        // The first three are the worst error, one that passes, and the worst kill.
+        let mut failures = vec!["full", "fail", "torn-kill"];
         if is_exhaustive() {
-            failures.extend(["fail", "torn", "kill"]);
+            failures.extend(["torn", "kill"]);
         }
         for failure in failures {
             for operation in 1.. {

@@ -30,6 +30,27 @@ fn clocks_that_run_five_times_as_fast_shorten_all_waits() {
             "detection_s_mean",
             1.0..=1.3,
         ),
+        (
+            &[
+                FAST,
+                "topology={kind='hierarchical',groups=1,silent_region='dead'}",
+                "faults.1={kind='crash',nodes='c-0-0',at='1m'}",
+                "faults.2={kind='crash',nodes='n0',at='1m'}",
+            ],
+            "detection_s_mean",
+            0.4..=0.6,
+        ),
+        // A holder that restarts waits until its own lease has expired.
+        (
+            &[
+                FAST,
+                "cluster.nodes=1",
+                "topology={kind='lease',poll_every=['1s','1s']}",
+                "faults.1={kind='crash',nodes='n0',at='1m',for='0.1s'}",
+            ],
+            "leaderless_s",
+            0.7..=1.1,
+        ),
     ]);
 }
 
@@ -79,4 +100,14 @@ fn a_fast_clock_does_not_confuse_the_numbers_of_heartbeats() {
         ),
         (&[CHEN, FAST_MONITOR, PULL], "false_positives", 0.0..=0.0),
     ]);
+}
+
+#[test]
+fn replies_that_a_pause_has_held_up_do_not_delay_a_later_detection() {
+    let changes = [
+        "detector={kind='chen',margin='200ms',window=100}",
+        "topology={kind='pull'}",
+        "faults=[{kind='pause',nodes='n0',at='30s',for='10s'},{kind='crash',nodes='n0',at='1m'}]",
+    ];
+    check_small_cluster(&[(&changes, "detection_s_mean", 0.3..=0.35)]);
 }
