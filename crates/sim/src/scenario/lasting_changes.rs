@@ -6,6 +6,7 @@
 
 use std::ops::Range;
 
+use hbsim_base::units::Span;
 use hbsim_engine::faults::FaultConfig;
 use hbsim_engine::metrics::RATE_TOLERANCE;
 use hbsim_engine::protocol::{Latency, NodeRole, Watches};
@@ -18,6 +19,9 @@ type Group = Vec<Range<u32>>;
 
 /// Longer latencies are too rare to show in a usual run.
 const RARE_LATENCY: f64 = 0.999_999;
+
+/// The outages beyond this quantile hardly add to the downtime, even if their lengths vary widely.
+const LONG_OUTAGE: f64 = 0.999;
 
 /// A confidence interval only covers what the runs contain. What is expected so often in them is
 /// missing in fewer than one of a hundred experiments.
@@ -38,17 +42,42 @@ pub(crate) fn can_leader_settle(scenario: &Scenario) -> bool {
     scenario.topology_properties().elects_leader && do_members_differ(scenario)
 }
 
-/// A run begins with all nodes up. It takes as long as an outage lasts until as many are away as in
-/// the long term, and until their outages overlap as often.
+/// A run begins with all nodes in service. It takes a while until as many are away as in the long
+/// term, and until their outages overlap as often.
 pub(super) fn do_outages_build_up(scenario: &Scenario) -> bool {
-    let recurring = scenario
-        .faults
-        .iter()
-        .filter(|fault| fault.timing().is_some_and(|timing| timing.period().is_some()));
-    let restart_s = scenario.restart_policy().map_or(0.0, |restart| restart.takes.seconds());
-    let longest_s = recurring.map(|fault| length_s(fault, scenario)).fold(restart_s, f64::max);
+    let aftermath_s = aftermath_s(scenario);
+    let mut build_up_s = aftermath_s;
+    for fault in &scenario.faults {
+        let Some(timing) = fault.timing() else { continue };
+        let Some(period) = timing.period() else { continue };
+        let planned_s =
+            timing.duration().map_or(f64::INFINITY, |length| length.quantile(LONG_OUTAGE));
+        let long_outage_s = until_restart_s(planned_s, fault, scenario) + aftermath_s;
+
+        // If outages are long compared with the random time between them, the nodes fail in step at
+        // first. Chance spreads them like a random walk, so the rounds grow with a square.
+        let cycle_per_uptime = 1.0 + (length_s(fault, scenario) + aftermath_s) / period.seconds();
+        let is_random = fault.fixed_period().is_none();
+        let rounds = if is_random { cycle_per_uptime * cycle_per_uptime } else { 1.0 };
+        build_up_s = build_up_s.max(rounds * long_outage_s);
+    }
+
     let in_time = scenario.warmup + (scenario.duration - scenario.warmup).fraction(RATE_TOLERANCE);
-    longest_s > in_time.seconds()
+    build_up_s > in_time.seconds()
+}
+
+/// About how long a fault or a false positive can keep a node from its clients after it has ended.
+fn aftermath_s(scenario: &Scenario) -> f64 {
+    let Some(clients) = scenario.clients else { return 0.0 };
+    let restart =
+        scenario.restart_policy().map_or(Span::ZERO, |policy| policy.after + policy.takes);
+    let waits = [
+        restart.max(clients.delay_after_verdict()),
+        scenario.time_to_start(),
+        Span::from_seconds(scenario.time_scale().recovery),
+        clients.breaker.map_or(Span::ZERO, |breaker| breaker.open_for),
+    ];
+    waits.iter().map(|wait| wait.seconds()).sum()
 }
 
 /// How many runs it takes until failures have hit all special groups about equally.
@@ -163,7 +192,11 @@ fn share_of_time(failure: &FaultConfig, scenario: &Scenario) -> f64 {
 /// About how long a failure lasts, in seconds.
 pub(super) fn length_s(failure: &FaultConfig, scenario: &Scenario) -> f64 {
     let length = failure.timing().and_then(|timing| timing.duration());
-    let planned_s = length.map_or(f64::INFINITY, |length| length.mean());
+    until_restart_s(length.map_or(f64::INFINITY, |length| length.mean()), failure, scenario)
+}
+
+/// The planned length of a failure, unless a restart ends it sooner.
+fn until_restart_s(planned_s: f64, failure: &FaultConfig, scenario: &Scenario) -> f64 {
     let is_detected = match failure {
         FaultConfig::Hang(_) => scenario.topology_properties().process.needs_application(),
         _ => failure.is_crash(),

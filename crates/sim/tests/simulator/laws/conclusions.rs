@@ -433,6 +433,7 @@ fn the_start_is_counted_apart_unless_the_node_stays_down() {
 fn failed_requests_only_have_a_rate_per_month_if_later_hours_are_like_the_first() {
     let crashes = "{ kind = 'crash', nodes = 'each', mtbf = '20m', for = '30s' }";
     let slow_learner = "detector={kind='phi',first_estimate='1m'}";
+    let long_tail = "faults.0.for={kind='log-normal',median='5m',p99='3h'}";
     let backlog = "clients={rate='390/s',capacity='100/s',backlog=100000,timeout='2s'}";
     for (changes, has_rate) in [
         (&[][..], true),
@@ -442,13 +443,22 @@ fn failed_requests_only_have_a_rate_per_month_if_later_hours_are_like_the_first(
         (&[slow_learner, "duration=30m", "warmup=18m"], true),
         // All nodes are down at once much more often than in the first minutes.
         (&["faults.0.for=20m"], false),
-        (&["faults.0.for=20m", "duration=30m", "warmup=20m"], true),
+        (&["faults.0.for=20m", "duration=30m", "warmup=20m"], false),
+        (&["faults.0.for=20m", "duration=100m", "warmup=90m"], true),
+        (&["faults.0.for=20m", "faults.0.mtbf=5m", "duration=100m", "warmup=90m"], false),
+        (&[long_tail, "duration=30m", "warmup=20m"], false),
+        // A node can be away for much longer than its fault lasts.
         (&["actions.restart.takes=8m"], false),
+        (&["actions.restart={after='8m',takes='5s'}"], false),
+        (&["cluster.startup=10m"], false),
+        (&["cluster.startup=10m", "duration=40m", "warmup=30m"], true),
+        (&["clients.breaker.open_for=10m"], false),
         // Retries keep the cluster overloaded after the crash has ended.
         (&[backlog, "clients.retries=3"], false),
         (&[backlog, "clients.retries=3", "clients.rate=100/s"], true),
     ] {
-        let results = five_nodes(crashes, &[&["clients.rate=100/s"], changes].concat());
+        let results =
+            five_nodes(crashes, &[&["clients.rate=100/s", "warmup=10s"], changes].concat());
         assert_eq!(results.value(FailedRequestsPerMonth).is_some(), has_rate, "{changes:?}");
     }
 }
