@@ -311,6 +311,14 @@ fn why_names_the_faults_and_the_observer_behind_a_wrong_opinion() {
             "n0 worked normally",
             "",
         ),
+        // Neither pause alone is long enough.
+        (
+            "why b.toml --wrong-opinion=1 --nodes=1 --set=timeout=4.5s \
+             --set=faults=[{kind='pause',nodes='n0',at='29s',for='2.9s'}] \
+             --set=faults.1={kind='pause',nodes='m0',at='31.8s',for='1.8s'}",
+            "m0 itself was paused for 1.8 s",
+            "",
+        ),
         (
             "why b.toml --wrong-opinion=1 --set=heartbeats_by=application \
              --set=faults=[{kind='pause',nodes='n1',at='20s',for='10s'}] \

@@ -327,12 +327,15 @@ impl Investigation<'_> {
     }
 
     fn diagnose_pause(&self) -> Diagnosis {
-        let subject = self.subject;
+        let Self { opinion, observer, subject, .. } = self;
         let duration = duration_text(self.longest_pause(self.context.subject));
-        Diagnosis {
-            summary: format!("{subject} was paused"),
-            details: format!("{subject} could not send, because it was paused{duration}."),
+        let mut details = format!("{subject} could not send, because it was paused{duration}.");
+        if opinion.missing.receiver_paused > 0
+            && let Some(pause) = self.longest_pause(opinion.pair.observer)
+        {
+            details += &format!(" {observer} itself was paused{}.", duration_text(Some(pause)));
         }
+        Diagnosis { summary: format!("{subject} was paused"), details }
     }
 
     /// Says how a stall has silenced the subject, if one has. The engine counts that as a pause.
