@@ -152,7 +152,7 @@ pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) ->
     } else if let Some(note) = why_missed_despite_value(expectation, summary) {
         (Grade::Missed, note)
     } else if let Some(learning) = summary.learning
-        && is_rate(metric)
+        && (is_rate(metric) || is_per_month(metric, summary))
     {
         (Grade::NotShown, learning.reason())
     } else {
@@ -238,15 +238,18 @@ fn is_rate(metric: Metric) -> bool {
     matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_))
 }
 
+/// Whether the metric is the one per month, of failed requests that the runs have counted.
+fn is_per_month(metric: Metric, summary: &Summary) -> bool {
+    metric == Metric::FailedRequestsPerMonth && summary.estimate(Metric::FailedRequests).is_some()
+}
+
 /// Explains why the runs give no value for a metric.
 fn why_no_value(metric: Metric, summary: &Summary) -> &'static str {
     let is_by_cause = CAUSES.iter().any(|cause| cause.metric == metric);
     if is_rate(metric) && summary.estimate(Metric::QueryAccuracy).is_some() {
         "the rate may change in a longer run: set an expectation for false_positives_per_run, \
          or see \"When there is a rate\" in the reference of the metrics"
-    } else if metric == Metric::FailedRequestsPerMonth
-        && summary.estimate(Metric::FailedRequests).is_some()
-    {
+    } else if is_per_month(metric, summary) {
         "these runs may not be typical of a month: use a warmup and a longer duration, or see \
          failed_requests_per_month in the reference of the metrics"
     } else if is_detection_time(metric)

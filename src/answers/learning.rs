@@ -35,7 +35,9 @@ impl UnfinishedLearning {
     /// Why there is no rate, and how to get one.
     pub(super) fn reason(self) -> String {
         if !self.can_finish() {
-            return "the timeout of the detector may never settle".to_owned();
+            return "the timeout of the detector may never settle: use the counts per run, with a \
+                duration as long as your nodes stay up"
+                .to_owned();
         }
         // Without spaces, the values can be pasted into a command.
         let [warmup, duration] =

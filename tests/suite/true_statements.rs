@@ -166,6 +166,26 @@ fn a_comparison_gives_the_notes_on_the_conditions_of_each_scenario() {
 }
 
 #[test]
+fn each_detector_without_a_rate_gets_its_own_reason() {
+    let phi = "b.toml --set=detector={kind='phi'} --set=clients.rate=100/s";
+    let both = "--sweep=outages=learn,skip";
+    let per_day = "--show=false_positives_per_node_day";
+    let per_month = "--show=failed_requests_per_month";
+    let goal = "--set=outages=skip --set=expect=[{metric='failed_requests_per_month',below=1}]";
+    let learning = "At least one setting has no rate per day, because the detector is still";
+    let unsettled = "At least one setting has no rate per day, because the timeout";
+    for (command, right, wrong) in [
+        (format!("sweep {phi} {both}"), learning, "never settle"),
+        (format!("sweep {phi} {both} {per_day}"), learning, "There is no rate"),
+        (format!("sweep {phi} {both} {per_day}"), unsettled, "There is no rate"),
+        (format!("sweep {phi} {both} {per_month}"), "no rate per month, because the timeout", ""),
+        (format!("run {phi} {goal}"), "never settle", "use a warmup"),
+    ] {
+        check("rates", &[(&command, right, wrong)]);
+    }
+}
+
+#[test]
 fn each_form_of_an_answer_blames_the_store_of_a_lease() {
     let dead_store = "b.toml --set=topology=lease \
         --set=faults=[{kind='crash',nodes='m0',at='20s',for='30s'}]";

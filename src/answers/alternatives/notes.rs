@@ -31,8 +31,13 @@ pub(crate) fn below_table(
     notes.extend(mark_notes(rows));
     // Any detector that still learns changes the counts. But if no warm-up helps, only a reader
     // who misses the rate needs to know.
-    let shows_rate = columns.iter().any(|one| one.metric == Metric::FalsePositivesPerNodeDay);
-    notes.extend(learning_sentence(rows, |learning| shows_rate || learning.can_finish()));
+    notes.extend(learning_sentence(rows, "day", UnfinishedLearning::can_finish));
+    let shows = |metric| columns.iter().any(|column| column.metric == metric);
+    if shows(Metric::FalsePositivesPerNodeDay) {
+        notes.extend(learning_sentence(rows, "day", may_never_finish));
+    } else if shows(Metric::FailedRequestsPerMonth) {
+        notes.extend(learning_sentence(rows, "month", may_never_finish));
+    }
     notes.extend(burst_sentence(rows));
     let is_sampled = rows.has_any(Metric::FollowedNodes);
     if is_sampled {
@@ -141,17 +146,23 @@ fn mark_notes(rows: &Alternatives) -> Vec<String> {
     sentences
 }
 
-/// Why rows have no rate. It names the longest warm-up, which is enough for the other rows, too.
+/// Why rows have no rate per day or month, for those that have this reason. It names the longest
+/// warm-up, which is enough for the other rows, too.
 fn learning_sentence(
     rows: &Alternatives,
-    is_of_interest: impl Fn(&UnfinishedLearning) -> bool,
+    period: &str,
+    has_reason: fn(UnfinishedLearning) -> bool,
 ) -> Option<String> {
-    let unfinished = rows.all.iter().filter_map(|one| one.learning).filter(is_of_interest);
-    let slowest = unfinished.max_by_key(|learning| learning.warmup)?;
-    if rows.simulated().all(|one| one.learning.is_some()) {
-        return Some(slowest.sentence());
+    let unfinished = rows.all.iter().filter_map(|one| one.learning).filter(|one| has_reason(*one));
+    let reason = unfinished.max_by_key(|learning| learning.warmup)?.reason();
+    if rows.simulated().all(|one| one.learning.is_some_and(has_reason)) {
+        return Some(format!("There is no rate per {period}, because {reason}."));
     }
-    Some(format!("At least one {} has no rate per day, because {}.", rows.noun, slowest.reason()))
+    Some(format!("At least one {} has no rate per {period}, because {reason}.", rows.noun))
+}
+
+fn may_never_finish(learning: UnfinishedLearning) -> bool {
+    !learning.can_finish()
 }
 
 /// Why an interval of false positives is wide, for the first row in which it is.
@@ -162,7 +173,11 @@ fn burst_sentence(rows: &Alternatives) -> Option<String> {
 /// What readers of CSV and JSON should know about the numbers.
 pub(super) fn remarks(rows: &Alternatives) -> Vec<Remark> {
     let few_runs = rows.simulated().find_map(|one| few_runs_remark(one.runs));
-    let sentences =
-        [rare_faults_sentence(rows), learning_sentence(rows, |_| true), burst_sentence(rows)];
+    let sentences = [
+        rare_faults_sentence(rows),
+        learning_sentence(rows, "day", UnfinishedLearning::can_finish),
+        learning_sentence(rows, "day", may_never_finish),
+        burst_sentence(rows),
+    ];
     few_runs.into_iter().chain(sentences.into_iter().flatten().map(Remark::for_data)).collect()
 }
