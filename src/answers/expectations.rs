@@ -152,8 +152,9 @@ pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) ->
     } else if let Some(note) = why_missed_despite_value(expectation, summary) {
         (Grade::Missed, note)
     } else if let Some(learning) = summary.learning
-        && (is_rate(metric) || is_per_month(metric, summary))
+        && (is_rate(metric) || (is_per_month(metric, summary) && !learning.can_finish()))
     {
+        // A figure per month needs more than the warm-up in which a detector learns.
         (Grade::NotShown, learning.reason())
     } else {
         (Grade::NotShown, why_no_value(metric, summary).to_owned())

@@ -59,7 +59,8 @@ fn failed_requests_per_month_need_faults_that_go_on() {
     const RESTART: &str = "actions={restart={takes='10s'}}";
     for (crash, actions, has_value) in [
         ("mtbf='2m',for='30s'", "actions={remove={}}", true),
-        ("mtbf='2m',for='5m'", RESTART, true),
+        ("mtbf='10m',for='30s'", RESTART, true),
+        ("mtbf='2m',for='5m'", RESTART, false),
         ("mtbf='2m'", "actions={remove={}}", false),
         ("mtbf='2m',for='30s'", "actions={fence={}}", false),
         ("mtbf='2d',for='30s'", RESTART, false),

@@ -16,7 +16,7 @@ use super::MetricFormula::{
 };
 use super::Statistic::Quantile;
 use super::run_record::{NANOS_PER_S, SECONDS_PER_DAY};
-use super::steady_rates::are_rates_steady;
+use super::steady_rates::{are_failed_requests_steady, are_rates_steady};
 use super::{MetricFormula, PossibleBursts, RunRecord, Statistic};
 use crate::clients::FailureCause::{Crash, Deployment, FalsePositive, Overload, Pause};
 use crate::outcome::run_outcome::{Cause, CrashOutcome};
@@ -324,8 +324,8 @@ impl Metric {
 
     /// Whether it has a meaning in these runs.
     pub(super) fn applies_to(self, records: &[RunRecord]) -> bool {
-        let Definition { applies, needs_steady_rates, .. } = self.definition();
-        records.iter().any(applies) && (!needs_steady_rates || are_rates_steady(records))
+        let Definition { applies, holds_in_longer_runs, .. } = self.definition();
+        records.iter().any(applies) && holds_in_longer_runs(records)
     }
 
     /// How much of it one random fault can cause at once, in the scenario of this run.
@@ -368,7 +368,7 @@ struct Definition {
     applies: fn(&RunRecord) -> bool,
     bursts: fn(&PossibleBursts) -> Bursts,
     counts_false_positives: bool,
-    needs_steady_rates: bool,
+    holds_in_longer_runs: fn(&[RunRecord]) -> bool,
 }
 
 impl MetricFormula {
@@ -393,7 +393,7 @@ impl From<MetricFormula> for Definition {
             applies: |_| true,
             bursts: |_| Bursts::NONE,
             counts_false_positives: false,
-            needs_steady_rates: false,
+            holds_in_longer_runs: |_| true,
         }
     }
 }
@@ -415,7 +415,7 @@ fn with_regions(formula: MetricFormula) -> Definition {
 
 /// A metric for events that recur, so that a longer run has more of them.
 fn if_recurring(formula: MetricFormula) -> Definition {
-    Definition { needs_steady_rates: true, ..formula.into() }
+    Definition { holds_in_longer_runs: are_rates_steady, ..formula.into() }
 }
 
 /// A metric for topologies with a leader.
@@ -445,7 +445,11 @@ fn with_backlog(formula: MetricFormula) -> Definition {
 
 /// A metric for clients whose faults are typical of a month.
 fn in_long_term(formula: MetricFormula) -> Definition {
-    Definition { applies: |run| run.possible.stands_for_long_term, ..if_recurring(formula) }
+    Definition {
+        applies: |run| run.possible.stands_for_long_term,
+        holds_in_longer_runs: are_failed_requests_steady,
+        ..formula.into()
+    }
 }
 
 /// The number of false positives with this cause. `CAUSE` is an index into [`Cause::ALL`]. It is a

@@ -62,6 +62,14 @@ pub(super) fn are_rates_steady(runs: &[RunRecord]) -> bool {
     !(possible.unsteady_cluster || (possible.unsteady_failures && do_failures_matter))
 }
 
+/// A node in a restart loop may never come back, so ever more requests fail. That needs no false
+/// positive, because a crash can begin the loop.
+pub(super) fn are_failed_requests_steady(runs: &[RunRecord]) -> bool {
+    let restarts: u64 = runs.iter().map(|run| run.restarts().count).sum();
+    let repeated: u64 = runs.iter().map(|run| run.restarts().repeated).sum();
+    are_rates_steady(runs) && repeated as f64 <= RATE_TOLERANCE * restarts as f64
+}
+
 /// Whether the false positives clearly crowd towards one end of the runs. That reveals what no
 /// setting tells, such as a backlog that grows slowly.
 fn has_trend(runs: &[RunRecord]) -> bool {

@@ -50,13 +50,13 @@ pub(super) fn do_outages_build_up(scenario: &Scenario) -> bool {
     for fault in &scenario.faults {
         let Some(timing) = fault.timing() else { continue };
         let Some(period) = timing.period() else { continue };
-        let planned_s =
-            timing.duration().map_or(f64::INFINITY, |length| length.quantile(LONG_OUTAGE));
-        let long_outage_s = until_restart_s(planned_s, fault, scenario) + aftermath_s;
+        // A restart can end an outage sooner, but the wait for the next begins at its planned end.
+        let Some(length) = timing.duration() else { return true };
+        let long_outage_s = length.quantile(LONG_OUTAGE) + aftermath_s;
 
         // If outages are long compared with the random time between them, the nodes fail in step at
         // first. Chance spreads them like a random walk, so the rounds grow with a square.
-        let cycle_per_uptime = 1.0 + (length_s(fault, scenario) + aftermath_s) / period.seconds();
+        let cycle_per_uptime = 1.0 + (length.mean() + aftermath_s) / period.seconds();
         let is_random = fault.fixed_period().is_none();
         let rounds = if is_random { cycle_per_uptime * cycle_per_uptime } else { 1.0 };
         build_up_s = build_up_s.max(rounds * long_outage_s);
@@ -192,11 +192,7 @@ fn share_of_time(failure: &FaultConfig, scenario: &Scenario) -> f64 {
 /// About how long a failure lasts, in seconds.
 pub(super) fn length_s(failure: &FaultConfig, scenario: &Scenario) -> f64 {
     let length = failure.timing().and_then(|timing| timing.duration());
-    until_restart_s(length.map_or(f64::INFINITY, |length| length.mean()), failure, scenario)
-}
-
-/// The planned length of a failure, unless a restart ends it sooner.
-fn until_restart_s(planned_s: f64, failure: &FaultConfig, scenario: &Scenario) -> f64 {
+    let planned_s = length.map_or(f64::INFINITY, |length| length.mean());
     let is_detected = match failure {
         FaultConfig::Hang(_) => scenario.topology_properties().process.needs_application(),
         _ => failure.is_crash(),

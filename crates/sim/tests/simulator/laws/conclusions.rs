@@ -433,6 +433,7 @@ fn the_start_is_counted_apart_unless_the_node_stays_down() {
 fn failed_requests_only_have_a_rate_per_month_if_later_hours_are_like_the_first() {
     let crashes = "{ kind = 'crash', nodes = 'each', mtbf = '20m', for = '30s' }";
     let slow_learner = "detector={kind='phi',first_estimate='1m'}";
+    let restart = "actions.restart.takes=5s";
     let long_tail = "faults.0.for={kind='log-normal',median='5m',p99='3h'}";
     let backlog = "clients={rate='390/s',capacity='100/s',backlog=100000,timeout='2s'}";
     for (changes, has_rate) in [
@@ -453,6 +454,11 @@ fn failed_requests_only_have_a_rate_per_month_if_later_hours_are_like_the_first(
         (&["cluster.startup=10m"], false),
         (&["cluster.startup=10m", "duration=40m", "warmup=30m"], true),
         (&["clients.breaker.open_for=10m"], false),
+        // A restart does not shorten the cycle of a fault, and it may never succeed.
+        (&[restart, "warmup=1m"], true),
+        (&[restart, "warmup=1m", "faults.0.for=3h"], false),
+        (&[restart, "warmup=1m", "faults.1={kind='crash',nodes='m0',mtbf='10m',for='1h'}"], false),
+        (&[restart, "warmup=1m", "actions.restart.again_after=2s"], false),
         // Retries keep the cluster overloaded after the crash has ended.
         (&[backlog, "clients.retries=3"], false),
         (&[backlog, "clients.retries=3", "clients.rate=100/s"], true),
