@@ -109,15 +109,33 @@ test("an edited scenario can be brought back after another one was chosen", asyn
 });
 
 test("the address of an edit does not overwrite that of a link which was followed at once", async ({ page }) => {
-  await page.clock.install();
+  // As on a busy machine, the timer of the address only runs between a click and the event of the new address.
+  await page.addInitScript(() => {
+    const ADDRESS_DELAY_MS = 200;
+    const NEVER_MS = 1e9;
+    const held = new Map<unknown, () => void>();
+    const [set, clear] = [window.setTimeout.bind(window), window.clearTimeout.bind(window)];
+    Object.assign(window, {
+      setTimeout(callback: () => void, delay?: number) {
+        if (delay !== ADDRESS_DELAY_MS) return set(callback, delay);
+        const timer = set(callback, NEVER_MS);
+        held.set(timer, callback);
+        return timer;
+      },
+      clearTimeout(timer?: number) {
+        held.delete(timer);
+        clear(timer);
+      },
+    });
+    addEventListener("hashchange", () => {
+      for (const callback of held.values()) callback();
+    });
+  });
   await open(page, QUICK_SCENARIO);
   await expect(score(page)).toBeVisible();
-  await page.clock.pauseAt(Date.now() + 60_000);
-  // On a busy machine, the page hears of the new address only after its timers have run.
-  await page.evaluate(() => addEventListener("hashchange", (event) => event.stopImmediatePropagation(), true));
   await editor(page).fill(`# mine\n${SMALL}`);
   await page.getByRole("link", { name: /^game/ }).click();
-  await page.clock.runFor(1000);
+  await expect(editor(page)).not.toContainText("# mine");
   await expect(page).toHaveURL(/scenario=game/);
 });
 
