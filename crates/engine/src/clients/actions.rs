@@ -60,7 +60,7 @@ hbsim_base::table! {
         pub(crate) after: Span = default(Span::ZERO),
         /// How long a node that was replaced by its standby still leads after it is marked up
         /// again.
-        pub(crate) demote_after: Span = default(Span::ZERO),
+        pub demote_after: Span = default(Span::ZERO),
         /// A node that is cut off for this long stops accepting writes by itself.
         pub(crate) stop_after: Option<Span> = optional().or("never"),
         /// Whether a monitor that has declared the node dead must reach a majority of all monitors

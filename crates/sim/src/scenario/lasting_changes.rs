@@ -66,12 +66,14 @@ pub(super) fn do_outages_build_up(scenario: &Scenario) -> bool {
     build_up_s > in_time.seconds()
 }
 
-/// About how long a fault or a false positive can keep a node from its clients after it has ended.
+/// About how long after a fault or a false positive the clients of a node are served as before.
 fn aftermath_s(scenario: &Scenario) -> f64 {
     let Some(clients) = scenario.clients else { return 0.0 };
     let restart =
         scenario.restart_policy().map_or(Span::ZERO, |policy| policy.after + policy.takes);
+    let fail_over = scenario.actions.and_then(|actions| actions.fail_over);
     let waits = [
+        fail_over.map_or(Span::ZERO, |fail_over| fail_over.demote_after),
         restart.max(clients.delay_after_verdict()),
         scenario.time_to_start(),
         Span::from_seconds(scenario.time_scale().recovery),

@@ -454,6 +454,8 @@ fn failed_requests_only_have_a_rate_per_month_if_later_hours_are_like_the_first(
         (&["cluster.startup=10m"], false),
         (&["cluster.startup=10m", "duration=40m", "warmup=30m"], true),
         (&["clients.breaker.open_for=10m"], false),
+        (&["actions.fail_over.demote_after=10s", "warmup=1m"], true),
+        (&["actions.fail_over.demote_after=10m", "warmup=1m"], false),
         // A restart does not shorten the cycle of a fault, and it may never succeed.
         (&[restart, "warmup=1m"], true),
         (&[restart, "warmup=1m", "faults.0.for=3h"], false),
