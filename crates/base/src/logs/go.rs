@@ -40,7 +40,7 @@ pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
         let last_phase = phases[phases.len() - 1];
         // A container or syslog may have added the time at which the collection ended.
         let time = Timestamp::leading(line).map(|(end, _)| end.plus(-all_phases));
-        let start = Position { at: elapsed, time, line: Some(number), file: 0 };
+        let start = Position { at: elapsed, time, line: number, file: 0 };
         log.entries.extend([
             LoggedPause { start, length: phases[0], cause: "sweep termination".to_owned() },
             LoggedPause {

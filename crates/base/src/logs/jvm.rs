@@ -38,7 +38,7 @@ const UNNAMED_SAFEPOINT: &str = "safepoint";
 pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
     let mut reader = Reader::default();
     for (number, line) in (1..).zip(text.lines()) {
-        reader.now.line = Some(number);
+        reader.now.line = number;
         let message = reader.read_times(line);
         reader.read_safepoint(message);
         reader.read_collection(message);
@@ -139,7 +139,7 @@ impl Reader {
             let has_restarted = uptime < last - tolerated_fall;
             let elapsed = if has_restarted { ASSUMED_RESTART_SECONDS } else { uptime - last };
             self.now = self.now.plus(elapsed);
-            self.uptimes.add(uptime, has_restarted, self.now.line.unwrap_or_default());
+            self.uptimes.add(uptime, has_restarted, self.now.line);
         }
         if let Some(time) = time {
             self.now.time = Some(time);
@@ -152,7 +152,7 @@ impl Reader {
     /// The pause that ends in the current line. Without a length, the line is damaged.
     fn ended_pause(&mut self, length: Option<f64>, cause: &str) -> Option<LoggedPause> {
         let Some(length) = length else {
-            self.damaged.extend(self.now.line);
+            self.damaged.push(self.now.line);
             return None;
         };
         Some(LoggedPause {
@@ -268,7 +268,7 @@ impl Reader {
 
     fn discard_open_collection(&mut self) {
         if let Some(open) = self.open_collection.take() {
-            self.damaged.extend(open.pause.start.line);
+            self.damaged.push(open.pause.start.line);
         }
     }
 

@@ -31,7 +31,7 @@ use crate::units::numbers::{precise_number, short_duration, sort_by_number};
 /// How many outages, and how many events of each other kind, fit into a conditions file. The
 /// longest outages, gaps and pauses are kept, the slowest replies, and the earliest lossy periods.
 const MAX_OUTAGES: usize = 5000;
-pub(super) const MAX_EVENTS: usize = 2000;
+const MAX_EVENTS: usize = 2000;
 /// How many events of each kind say where they are in their log.
 const DESCRIBED_EVENTS: usize = 100;
 /// Pauses up to this length are only replayed if they are among the `DESCRIBED_EVENTS` longest.

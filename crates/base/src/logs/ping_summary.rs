@@ -39,7 +39,7 @@ pub(super) fn summary(log: &PingLog) -> String {
     if interval >= COARSE_SECONDS && single_losses(&losses.groups) > 0 {
         // The replies before and after a single loss are two intervals apart.
         text += &format!(
-            " Warning: a failed probe counts as one lost packet, but may be an outage of up to {}.",
+            " Warning: a failed ping counts as one lost packet, but may be an outage of up to {}.",
             short_duration(2.0 * interval)
         );
     }

@@ -351,85 +351,11 @@ fn each_pause_is_read_once() {
     }
 }
 
-/// The response to a range query with a step of 15 s. Each series has a name, a phase and values.
-fn response(series: &[(&str, &str, &str)]) -> String {
-    let series = series.iter().map(|(name, phase, values)| {
-        let values: Vec<(u32, &str)> =
-            (1_715_930_000..).step_by(15).zip(values.split(' ')).collect();
-        serde_json::json!({ "metric": { "__name__": name, "phase": phase }, "values": values })
-    });
-    serde_json::json!({ "data": { "resultType": "matrix", "result": series.collect::<Vec<_>>() } })
-        .to_string()
-}
-
 #[test]
-fn range_queries_are_read() {
-    let icmp = "probe_icmp_duration_seconds";
-    let probe = "probe_duration_seconds";
-    for (series, expected) in [
-        (&[(icmp, "setup", "1 1"), (icmp, "rtt", "0.002 0")][..], "0:2 15:lost"),
-        (&[(probe, "", "0.002 NaN 5.001 0.8")], "0:2 15:lost 30:800"),
-        (&[(probe, "", "0.002 5"), ("probe_success", "", "0 1")], "0:lost 15:5000"),
-        (&[(probe, "", "0.002 NaN"), ("probe_success", "", "1 0")], "0:2 15:lost"),
-    ] {
-        assert_eq!(pings(&response(series)), expected);
-    }
-    for (name, values, expected) in [
-        ("jvm_gc_pause_seconds_max", "0 2 2 2 0", "28+2 GC"),
-        ("jvm_gc_pause_seconds_sum", "50 53 53 1", "27+3 GC, 59+1 GC"),
-    ] {
-        assert_eq!(pauses(&response(&[(name, "", values)])), expected);
-    }
-}
-
-#[test]
-fn each_observation_of_a_histogram_is_a_pause_as_long_as_its_bucket_allows() {
-    let buckets = "# TYPE a_seconds histogram\na_seconds_bucket{le=\"1\"} 2\n\
-        a_seconds_bucket{b=\"c\",le=\"4\"} 3e0\n";
-    let uptime = "process_uptime_seconds 600\n";
-    let of_go =
-        "process_start_time_seconds 1.7159e+09\ngo_memstats_last_gc_time_seconds 1.7159006e+09\n";
-    let series = |limit, values: [u32; 3]| {
-        let values: Vec<(u32, u32)> = (1_715_930_000..).step_by(300).zip(values).collect();
-        serde_json::json!({ "metric": { "__name__": "a_seconds_bucket", "le": limit },
-            "values": values })
-    };
-    for (text, expected) in [
-        (format!("{buckets}{uptime}"), "0+1 300+1 300+4"),
-        (format!("{buckets}{of_go}"), "0+1 300+1 300+4"),
-        (
-            serde_json::json!([series("1", [7, 8, 1]), series("4", [9, 11, 1])]).to_string(),
-            "0+1 300+1 300+4",
-        ),
-        (
-            format!("{buckets}{uptime}a_seconds_bucket{{le=\"+Inf\"}} 4\na_seconds_sum 31"),
-            "0+1 200+4 300+1 400+30",
-        ),
-        (format!("{buckets}{uptime}a_seconds_count 4"), "0+1 200+4 300+1 400+3600"),
-    ] {
-        let mut found: Vec<String> =
-            pauses(&text).split(", ").map(|pause| pause.replace(" a_seconds", "")).collect();
-        found.sort();
-        assert_eq!(found.join(" "), expected, "{text}");
-    }
-    for (text, reason) in [
-        (
-            "[1.0s] GC(0) Pause Full 9s\ngc 1 @2.0s 0%: 3+5+7 ms clock".to_owned(),
-            "log has pauses of Java, and of Go in line 2",
-        ),
-        (buckets.to_owned(), "log does not say how much time its histogram covers"),
-        (
-            format!("{buckets}{uptime}b_seconds_bucket{{le=\"1\"}} 2"),
-            "log has no histogram of pauses",
-        ),
-        (
-            format!("{buckets}{uptime}a_seconds_bucket{{le=\"8\"}} 1"),
-            "log has buckets of a_seconds that do not add up",
-        ),
-        (format!("{buckets}{uptime}a_seconds_bucket{{le=\"8\"}}"), "log has no count in line 5"),
-    ] {
-        assert_eq!(PauseLog::read("log", &text).expect_err(reason).reason, reason);
-    }
+fn a_log_of_both_java_and_go_is_refused() {
+    let text = "[1.0s] GC(0) Pause Full 9s\ngc 1 @2.0s 0%: 3+5+7 ms clock";
+    let error = PauseLog::read("log", text).expect_err("it has two processes");
+    assert_eq!(error.reason, "log has pauses of Java, and of Go in line 2");
 }
 
 #[test]
@@ -454,13 +380,16 @@ fn rotated_logs_follow_each_other_and_keep_their_line_numbers() {
 
 #[test]
 fn a_log_without_measurements_is_refused() {
-    for (text, reason) in [
-        ("Request timed out.\n", "log holds no replies"),
-        (&response(&[("up", "", "1")]), "log holds no suitable series"),
-        (r#"{"errorType":"bad_data","error":"too many points"}"#, "too many points"),
-        (r#"[{"metric":{},"value":[1,"1"]}]"#, "not the result of a range query"),
+    for text in [
+        "",
+        "Request timed out.\n",
+        r#"[{"metric":{"__name__":"probe_duration_seconds"},"values":[[1715930000,"0.01"]]}]"#,
+        "# HELP gc_seconds The pauses.\ngc_seconds_bucket{le=\"0.5\"} 2\ngc_seconds_sum 0.7\n",
     ] {
-        assert!(PingLog::read("log", text).expect_err(text).reason.contains(reason), "{text}");
+        let error = PingLog::read("log", text).expect_err(text);
+        assert_eq!(error.reason, "log holds no replies of a ping");
+        assert!(error.help.contains("ping -D HOST"), "{text}");
+        assert_eq!(PauseLog::read("log", text).expect_err(text).reason, "log holds no pauses");
     }
 }
 
@@ -700,80 +629,6 @@ fn the_dates_of_a_container_do_not_change_a_pause_of_java_8() {
     }
 }
 
-/// The result of a range query with a step of 15 s. Each series has labels such as `a=1 b=2`, and
-/// values, among which `-` is a missing sample.
-fn labelled_series(name: &str, series: &[(&str, &str)]) -> String {
-    let series = series.iter().map(|(labels, values)| {
-        let mut metric = serde_json::json!({ "__name__": name });
-        for (label, value) in labels.split(' ').filter_map(|label| label.split_once('=')) {
-            metric[label] = value.into();
-        }
-        let samples = (1_715_930_000..).step_by(15).zip(values.split(' '));
-        let values: Vec<(u32, &str)> = samples.filter(|(_, value)| *value != "-").collect();
-        serde_json::json!({ "metric": metric, "values": values })
-    });
-    serde_json::Value::from_iter(series).to_string()
-}
-
-fn pause_lengths(text: &str) -> Vec<f64> {
-    sorted(PauseLog::read("log", text).expect(text).entries.iter().map(|pause| pause.length))
-}
-
-#[test]
-fn buckets_start_at_zero_when_they_appear_and_when_their_machine_restarts() {
-    let late = [("le=1", "5 6"), ("le=9", "5 6"), ("gc=old le=1", "- 0"), ("gc=old le=9", "- 1")];
-    let restarted = [("le=1", "1 1 2"), ("le=9", "5 5 2")];
-    for (series, lengths) in [(&late[..], [1.0, 9.0]), (&restarted, [1.0, 1.0])] {
-        assert_eq!(pause_lengths(&labelled_series("a_seconds_bucket", series)), lengths);
-    }
-}
-
-#[test]
-fn missing_samples_of_a_sum_neither_invent_a_long_pause_nor_hide_one() {
-    for (values, lengths, duration) in [
-        ("0 1 2 - - - 6", &[1.0, 1.0][..], 60.0),
-        ("0 1 2 - - - 22", &[1.0, 1.0], 60.0),
-        ("90 91 92 - - - 4", &[1.0, 1.0], 60.0),
-        ("0 1 2 - - - 55", &[1.0, 1.0, 53.0], 105.0),
-        ("0 1 2 - - - - 42", &[1.0, 1.0, 40.0], 120.0),
-        ("0 1 2 - 14", &[1.0, 1.0, 12.0], 75.0),
-    ] {
-        let text = labelled_series("jvm_gc_pause_seconds_sum", &[("", values)]);
-        assert_eq!(pause_lengths(&text), lengths, "{values}");
-        assert_eq!(PauseLog::read("log", &text).expect(values).duration, duration, "{values}");
-    }
-}
-
-#[test]
-fn missing_samples_of_a_maximum_are_no_healthy_time() {
-    let text = labelled_series("jvm_gc_pause_seconds_max", &[("", "0 1 0 - - - 2")]);
-    let log = PauseLog::read("log", &text).expect("it has pauses");
-    assert_eq!((log.entries.len(), log.duration), (2, 60.0));
-    assert_eq!(log.notes[1], "Skipped 3 missing samples.");
-}
-
-#[test]
-fn the_increases_of_all_sums_in_one_step_are_one_pause() {
-    for (old, length) in [("7 9", 3.0), ("- 2", 3.0), ("NaN 500", 1.0)] {
-        let series = [("gc=young", "4 5"), ("gc=old", old)];
-        assert_eq!(pause_lengths(&labelled_series("jvm_gc_pause_seconds_sum", &series)), [length]);
-    }
-}
-
-#[test]
-fn only_the_highest_quantile_is_read() {
-    let series = [("quantile=0.5", "0 1 0"), ("quantile=0.99", "0 2 0")];
-    assert_eq!(pause_lengths(&labelled_series("jvm_gc_pause_seconds", &series)), [2.0]);
-}
-
-#[test]
-fn braces_in_labels_and_exemplars_do_not_hide_a_count() {
-    for sample in [r#"{uri="/u/{id}",le="2"} 1"#, r#"{le="2"} 1 # {trace_id="a"} 1.5"#] {
-        let text = format!("process_uptime_seconds 600\na_seconds_bucket{sample}");
-        assert_eq!(pause_lengths(&text), [2.0]);
-    }
-}
-
 #[test]
 fn outages_at_a_seam_are_only_one_if_the_same_recording_continues() {
     let apart = r#"at = "2m 40s", for = "3s""#;
@@ -847,25 +702,6 @@ fn outages_of_two_hosts_are_not_one_on_windows() {
         let text = heading(1) + &reply(1) + &outage + &heading(second) + &outage + &reply(second);
         assert_eq!(longest_silence(&text), seconds);
     }
-}
-
-#[test]
-fn the_spelling_of_a_limit_does_not_matter() {
-    let series = [("job=a le=1", "0 1"), ("job=b le=1.0", "0 1")];
-    assert_eq!(pause_lengths(&labelled_series("a_seconds_bucket", &series)), [1.0, 1.0]);
-}
-
-#[test]
-fn other_metrics_do_not_make_a_histogram_cover_more_time() {
-    let series = [("le=1", "0 1"), ("__name__=http_seconds_bucket uri=/ le=1", "0 1")];
-    let log = PauseLog::read("log", &labelled_series("jvm_gc_pause_seconds_bucket", &series));
-    assert_eq!(log.expect("it has a pause").duration, 15.0);
-}
-
-#[test]
-fn a_series_that_comes_back_after_a_restart_is_no_second_restart() {
-    let series = [("gc=young le=1", "50 1 2 3"), ("gc=old le=1", "9 - - 1")];
-    assert_eq!(pause_lengths(&labelled_series("a_seconds_bucket", &series)), [1.0; 4]);
 }
 
 #[test]
