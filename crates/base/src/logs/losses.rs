@@ -16,7 +16,7 @@
 use std::cmp::Reverse;
 use std::ops::Range;
 
-use super::{Begins, LogEvent, Ping, PingLog, Position, ReplayKind, median};
+use super::{LogEvent, Ping, PingLog, Position, ReplayKind, median};
 use crate::statistics::TAIL;
 use crate::statistics::special::poisson_limits;
 use crate::units::numbers::counted;
@@ -67,8 +67,9 @@ impl Losses<'_> {
     pub(super) fn of(log: &PingLog) -> Losses<'_> {
         let is_lost = |ping: &Ping| ping.round_trip.is_none();
         let mut groups = Vec::new();
+        // Each file is a separate recording, so a group ends with its file.
         let continues = |ping: &Ping, next: &Ping| {
-            is_lost(ping) == is_lost(next) && next.begins != Begins::Recording
+            is_lost(ping) == is_lost(next) && ping.sent.file == next.sent.file
         };
         let mut index = 0;
         for run in log.entries.chunk_by(continues) {

@@ -24,7 +24,7 @@
 //! ```
 
 use super::losses::{Losses, SimulatedLosses, one_way_loss};
-use super::{BaseConditions, Begins, Log, LogEvent, PauseLog, PingLog, ReplayKind, ping_summary};
+use super::{BaseConditions, Log, LogEvent, PauseLog, PingLog, ReplayKind, ping_summary};
 use crate::units::Span;
 use crate::units::numbers::{precise_number, short_duration, sort_by_number};
 
@@ -206,8 +206,10 @@ fn interpret_pings(log: &PingLog) -> (UsualNetwork, Replay) {
     let interval = log.interval();
     replay.separate_silences_at(log.duration, interval);
     // In reverse, because each separation moves the seams after it.
-    for ping in log.entries[1..].iter().rev().filter(|ping| ping.begins == Begins::Recording) {
-        replay.separate_silences_at(ping.sent.at, interval);
+    for pair in log.entries.windows(2).rev() {
+        if pair[0].sent.file != pair[1].sent.file {
+            replay.separate_silences_at(pair[1].sent.at, interval);
+        }
     }
     (network, replay)
 }
@@ -262,7 +264,7 @@ impl Replay {
         Replay { name: log.name(), duration: log.duration, events }
     }
 
-    /// Inserts quiet time at a `seam`, where one recording or loop ends and the next begins, if
+    /// Inserts quiet time at a `seam`, where the next file begins or the replay starts again, if
     /// silences on both sides would otherwise become one. `interval` is that of the pings.
     fn separate_silences_at(&mut self, seam: f64, interval: f64) {
         /// This lets a heartbeat through, but hardly makes the events of a long log rarer.

@@ -66,9 +66,12 @@ fn all_versions_of_ping_are_read() {
             "0:12 2:lost 4:8 6:lost",
         ),
         (
-            "PING a (192.0.2.1): 56 data bytes\n64 bytes from 192.0.2.1: seq=1 ttl=57 time=9 ms\n\
-             PING a (192.0.2.1): 56 data bytes\n64 bytes from 192.0.2.1: seq=0 ttl=57 time=7 ms\n",
-            "0:lost 1:9 2:7",
+            "PING a (192.0.2.1): 56 data bytes\n64 bytes from 192.0.2.1: seq=1 ttl=57 time=9 ms\n",
+            "0:lost 1:9",
+        ),
+        (
+            "PING a (192.0.2.1): 56 data bytes\n64 bytes from 192.0.2.1: seq=0 ttl=57 time=7 ms\n",
+            "0:7",
         ),
         (
             "\r\nPinging a [192.0.2.1] with 32 bytes of data:\r\n\
@@ -85,10 +88,8 @@ fn all_versions_of_ping_are_read() {
              Zeitüberschreitung der Anforderung.\n",
             "0:12 1:lost",
         ),
-        // After an excerpt, a quick reply to ping 1 is a restart, and a slow one is only late.
-        (&(reply(500, 1) + &reply(1, 2) + &reply(3, 2)), "0:1 1:2 2:lost 3:2"),
+        // An excerpt can begin with a late reply to a ping before it.
         (&(reply(3, 1) + &reply(1, 2500) + &reply(4, 2)), "0:1 1:2"),
-        (&(reply(40_000, 1) + &reply(1, 2)), "0:1 1:2"),
         (&(reply(1, 1) + "64 bytes from a: icmp_seq=2 ttl=9 ti\n" + &reply(3, 2)), "0:1 2:2"),
     ] {
         assert_eq!(pings(text), expected, "{text}");
@@ -166,75 +167,27 @@ fn longest_silence(text: &str) -> f64 {
 
 #[test]
 fn no_silence_is_overlooked() {
-    let heading = |host: usize| format!("PING h{host} (192.0.2.1) 56(84) bytes of data.\n");
+    let heading = "PING a (192.0.2.1) 56(84) bytes of data.\n".to_owned();
     let stamped = |second: usize, sequence| {
         format!("[{}.001] {}", 1_715_930_000 + second, reply(sequence, 1))
     };
     let statistics =
         |sent: usize, received: usize| format!("{sent} packets transmitted, {received} received\n");
-    // The output of `ping -c 1`.
-    let single = |host, reply: Option<String>| {
-        heading(host)
-            + reply.as_deref().unwrap_or_default()
-            + &statistics(1, reply.is_some().into())
-    };
     let lines = |line: &dyn Fn(usize) -> String| (1..=100).map(line).collect::<String>();
-    let is_up = |number: usize| !(41..=46).contains(&number);
-    // The output of `ping -c 10`, which a loop starts every ten seconds.
-    let burst =
-        |number: usize| dated_command("a", 10 * number, 10, 1..=if is_up(number) { 10 } else { 0 });
     let error = |call: &str| format!("ping: {call}: Network is unreachable\n");
 
     for (case, text, seconds) in [
-        ("ping -c 1 in a loop", lines(&|n| single(0, is_up(n).then(|| reply(1, 1)))), 67.0),
-        ("the same with times", lines(&|n| single(0, is_up(n).then(|| stamped(2 * n, 1)))), 14.0),
-        (
-            "a loop over two hosts",
-            lines(&|n| single(n % 2, (n % 2 == 0 || is_up(n)).then(|| reply(1, 1)))),
-            34.0,
-        ),
-        (
-            "only the replies of a loop",
-            lines(&|n| stamped(n + if n > 50 { 60 } else { 0 }, 1)),
-            61.0,
-        ),
-        ("ping -c 10 in a loop", lines(&burst), 61.0),
-        (
-            "the same over two hosts",
-            lines(&|n| burst(n) + &dated_command("b", 10 * n, 10, 1..=10)),
-            61.0,
-        ),
-        ("commands that fail at once", burst(1) + &error("connect").repeat(500) + &burst(3), 11.0),
         (
             "more losses than half of all numbers",
             lines(&|n| reply(n + if n > 50 { 33_000 } else { 0 }, 1)),
             33_001.0,
         ),
-        ("an outage at the start", heading(0) + &lines(&|n| reply(n + 2000, 1)), 2001.0),
+        ("an outage at the start", heading + &lines(&|n| reply(n + 2000, 1)), 2001.0),
         ("an outage at the end", lines(&|n| reply(n, 1)) + &statistics(160, 100), 61.0),
-        (
-            "no route in a loop",
-            lines(&|n| if is_up(n) { single(0, Some(reply(1, 1))) } else { error("connect") }),
-            67.0,
-        ),
         (
             "no route at the end",
             lines(&|n| if n > 40 { error("sendmsg") } else { reply(n, 1) }),
             61.0,
-        ),
-        (
-            "a machine that freezes between two commands",
-            burst(1) + &burst(2) + &burst(3) + &burst(4) + &burst(11),
-            61.0,
-        ),
-        (
-            "outages of two hosts are not one",
-            format!(
-                "PING a: 56 bytes\n{}4 packets transmitted, 1 received\nPING b: 56 bytes\n{}",
-                reply(1, 1),
-                reply(4, 1)
-            ),
-            3.0,
         ),
         ("an error that ping survives", reply(1, 1) + &error("recvmsg") + &reply(12, 1), 11.0),
         ("a frozen machine", lines(&|n| stamped(n + if n > 50 { 60 } else { 0 }, n)), 61.0),
@@ -273,6 +226,60 @@ fn a_line_that_could_hide_a_silence_is_refused_with_its_number() {
             reason
         );
     }
+}
+
+#[test]
+fn anything_but_one_run_to_one_host_is_refused_with_its_line() {
+    let heading = "PING a (192.0.2.1) 56(84) bytes of data.\n";
+    let statistics = "1 packets transmitted, 1 received\n";
+    let error = "ping: connect: Network is unreachable\n";
+    let [first, second] = [1, 2].map(|number| reply(number, 2));
+    let run = [heading, &first, statistics].concat();
+
+    let windows_heading = "Pinging a [192.0.2.1] with 32 bytes of data:\n";
+    let windows_reply = "Reply from 192.0.2.1: bytes=32 time=9ms TTL=57\n";
+    let windows_start = [windows_heading, windows_reply].concat();
+    let windows_run = windows_start.clone() + "Ping statistics for 192.0.2.1:\n";
+
+    let second_run = "has a second run of ping in line";
+    let restart = "has a sequence number in line";
+    for (case, text, reason, line) in [
+        ("ping -c 1 in a loop", run.repeat(3), second_run, 4),
+        ("a heading after replies", first.clone() + heading + &second, second_run, 2),
+        ("a run without any line", heading.repeat(2) + &first, second_run, 2),
+        ("a reply after the statistics", run.clone() + &second, second_run, 4),
+        ("statistics twice", run.clone() + statistics, second_run, 4),
+        ("only the replies of a loop", first.repeat(3), restart, 2),
+        ("a restart after a short excerpt", reply(500, 1) + &first, restart, 2),
+        ("a restart after a long run", reply(40_000, 1) + &first, restart, 2),
+        ("a run that fails at once", run.clone() + error, "has an error of ping in line", 4),
+        ("two runs on Windows", windows_run.repeat(2), second_run, 5),
+        ("the same without statistics", windows_start.repeat(2), second_run, 4),
+        (
+            "a second run that only loses pings",
+            windows_run.clone() + windows_heading + "Request timed out.\n",
+            second_run,
+            5,
+        ),
+        (
+            "two hosts on Windows",
+            windows_start.clone() + &windows_reply.replace("192.0.2.1", "192.0.2.2"),
+            "has a reply of a second host in line",
+            3,
+        ),
+    ] {
+        let error = PingLog::read("log", &text).expect_err(case);
+        assert!(error.reason.starts_with(&format!("log {reason} {line}")), "{case}: {error:?}");
+        assert_eq!(error.line, Some(line), "{case}");
+        assert!(error.help.contains("ping -D HOST"), "{case}");
+    }
+}
+
+#[test]
+fn the_sequence_numbers_of_a_long_run_wrap_around() {
+    let text: String = (1..=140_000).map(|number| reply(number % 65_536, 1)).collect();
+    let log = PingLog::read("log", &text).expect("it is one run");
+    assert_eq!((log.round_trips().count(), log.duration), (140_000, 140_000.0));
 }
 
 #[test]
@@ -475,16 +482,6 @@ fn pings_that_are_lost_in_a_row_are_an_outage_unless_chance_explains_them() {
 }
 
 #[test]
-fn windows_commands_to_different_hosts_are_joined() {
-    let command = |host| {
-        format!("Pinging {host} with 32 bytes of data:\n")
-            + &format!("Reply from {host}: bytes=32 time=9ms TTL=57\n").repeat(2)
-    };
-    let log = PingLog::read("log", &(command("192.0.2.1") + &command("192.0.2.2")));
-    assert_eq!(log.expect("it is read").round_trips().count(), 4);
-}
-
-#[test]
 fn a_safepoint_without_a_time_is_the_pause_of_the_collection_before_it() {
     let text = "10.000: [Full GC 9K->1K(9K), 5.0 secs]
         Total time for which application threads were stopped: 5.001 seconds";
@@ -509,13 +506,18 @@ fn pauses_at_the_ends_of_files_stay_apart() {
     }
 }
 
-/// The output of a command that sends a ping every second from `start` on.
-fn dated_command(host: &str, start: usize, sent: usize, answered: RangeInclusive<usize>) -> String {
-    let mut text = format!("PING {host} (192.0.2.1) 56(84) bytes of data.\n");
+/// The output of a run that sends a ping every second from `start` on.
+fn dated_run(start: usize, sent: usize, answered: RangeInclusive<usize>) -> String {
+    let mut text = "PING a (192.0.2.1) 56(84) bytes of data.\n".to_owned();
     for number in answered.clone() {
         text += &format!("[{}] {}", 1_715_930_000 + start + number, reply(number, 1));
     }
     text + &format!("{sent} packets transmitted, {} received\n", answered.count())
+}
+
+fn joined_pings(files: &[String]) -> PingLog {
+    let read = |text: &String| PingLog::read("log", text).expect("it can be read");
+    Log::join(files.iter().map(read).collect()).expect("a log")
 }
 
 fn conditions_of_pings(text: &str) -> String {
@@ -526,47 +528,25 @@ fn conditions_of_pings(text: &str) -> String {
 #[test]
 fn outages_at_both_ends_of_a_log_stay_apart() {
     for (answered, period) in [(4..=97, "2m 40s"), (1..=97, "1m 40s"), (4..=100, "1m 40s")] {
-        let conditions = conditions_of_pings(&dated_command("a", 0, 100, answered));
+        let conditions = conditions_of_pings(&dated_run(0, 100, answered));
         assert!(conditions.contains(&format!("period = \"{period}\"")), "{conditions}");
     }
 }
 
 #[test]
-fn a_break_between_commands_is_a_silence_or_is_skipped() {
-    for (lost, next_start, silence, duration) in [
-        (0, 400, 301.0, 500.0),
-        (1, 400, 300.0, 500.0),
-        (2, 400, 301.0, 500.0),
-        (0, 9000, 0.0, 200.0),
-        (1, 9000, 0.0, 201.0),
-        (2, 9000, 8901.0, 9100.0),
-    ] {
-        let text = dated_command("a", 0, 100 + lost, 1..=100)
-            + &dated_command("a", next_start, 100, 1..=100);
-        let log = PingLog::read("log", &text).expect("it can be read");
-        assert_eq!((longest_silence(&text), log.duration), (silence, duration), "{lost} lost");
+fn the_time_between_files_does_not_count() {
+    for second_start in [0, 9, 400, 9000] {
+        let log = joined_pings(&[dated_run(0, 9, 1..=9), dated_run(second_start, 9, 1..=9)]);
+        assert_eq!((log.duration, log.period.is_some()), (18.0, false), "{second_start}");
+        assert!(log.gaps().is_empty(), "{second_start}");
     }
 }
 
 #[test]
-fn only_a_break_between_files_of_one_host_is_a_pause() {
-    for (second_host, pauses) in [("a", 1), ("b", 0)] {
-        let texts = [dated_command("a", 0, 9, 1..=9), dated_command(second_host, 400, 9, 1..=9)];
-        let read = |text: &String| PingLog::read("log", text).expect("it can be read");
-        let mut joined = Log::join(texts.iter().map(read).collect()).expect("a log");
-        joined
-            .add_time_between(|one, next| one.sent.file != next.sent.file)
-            .expect("it is no loop");
-        assert_eq!(joined.gaps().len(), pauses);
-        assert_eq!(read(&texts.concat()).gaps().len(), pauses);
-    }
-}
-
-#[test]
-fn the_skipped_waits_of_a_loop_are_noted() {
-    let text: String = (0..13).map(|minute| dated_command("a", 60 * minute, 5, 1..=5)).collect();
-    let log = PingLog::read("log", &text).expect("it can be read");
-    assert_eq!(log.notes, ["Skipped 11 min in which ping was not running."]);
+fn single_losses_at_the_ends_of_files_are_no_outage() {
+    let log = joined_pings(&[dated_run(0, 101, 1..=100), dated_run(101, 100, 2..=100)]);
+    let losses = Losses::of(&log).divide(9, 0);
+    assert_eq!((losses.outages.len(), losses.single_losses), (0, 2));
 }
 
 #[test]
@@ -630,22 +610,12 @@ fn the_dates_of_a_container_do_not_change_a_pause_of_java_8() {
 }
 
 #[test]
-fn outages_at_a_seam_are_only_one_if_the_same_recording_continues() {
-    let apart = r#"at = "2m 40s", for = "3s""#;
-    let joined = r#"at = "1m 36s", for = "7s""#;
-    let first = dated_command("a", 0, 100, 1..=97);
-    let second = |host, start| dated_command(host, start, 100, 4..=100);
-    for (files, expected) in [
-        (vec![first.clone() + &second("b", 100)], apart),
-        (vec![first.clone(), second("b", 100)], apart),
-        (vec![first.clone(), second("a", 1)], apart),
-        (vec![first.clone() + &second("a", 100)], joined),
-        (vec![first.clone(), second("a", 100)], joined),
-    ] {
-        let read = |text: &String| PingLog::read("log", text).expect("it can be read");
-        let pings = Log::join(files.iter().map(read).collect());
-        let text = Measurements { pings, pauses: None }.to_conditions(&BaseConditions::default());
-        assert!(text.contains(expected), "{expected} in {text}");
+fn outages_at_the_ends_of_files_stay_apart() {
+    for second_start in [1, 100] {
+        let log = joined_pings(&[dated_run(0, 100, 1..=97), dated_run(second_start, 100, 4..=100)]);
+        let logs = Measurements { pings: Some(log), pauses: None };
+        let text = logs.to_conditions(&BaseConditions::default());
+        assert!(text.contains(r#"at = "2m 40s", for = "3s""#), "{text}");
     }
 }
 
@@ -653,61 +623,8 @@ fn outages_at_a_seam_are_only_one_if_the_same_recording_continues() {
 fn pauses_at_both_ends_stay_apart_when_they_are_replayed_with_pings() {
     let gc = "[1715930002000ms] GC(0) Pause Full 2s\n[1715930100000ms] GC(1) Pause Full 2s";
     let logs = Measurements {
-        pings: PingLog::read("a", &dated_command("a", 0, 95, 1..=95)).ok(),
+        pings: PingLog::read("a", &dated_run(0, 95, 1..=95)).ok(),
         pauses: PauseLog::read("b", gc).ok(),
     };
     assert!(logs.to_conditions(&BaseConditions::default()).contains(r#"period = "2m 41s""#));
-}
-
-#[test]
-fn a_silence_that_reaches_into_the_long_waits_of_a_loop_is_refused() {
-    let lost = |start, sent| dated_command("a", start, sent, RangeInclusive::new(1, 0));
-    for (case, every, sent, fifth_command) in [
-        ("the last pings are lost", 60, 5, dated_command("a", 300, 5, 1..=3)),
-        ("the first pings are lost", 60, 5, dated_command("a", 300, 5, 3..=5)),
-        ("all pings are lost", 10, 2, lost(50, 2)),
-        ("the same with long waits", 100, 2, lost(500, 2)),
-        ("the machine freezes", 10, 2, String::new()),
-    ] {
-        let command = |number| match number {
-            5 => fifth_command.clone(),
-            _ => dated_command("a", every * number, sent, 1..=sent),
-        };
-        let error = PingLog::read("log", &String::from_iter((1..10).map(command))).expect_err(case);
-        assert!(error.reason.contains("a silence of unknown length near line"), "{case}");
-    }
-}
-
-#[test]
-fn single_losses_before_and_after_a_skipped_break_are_no_outage() {
-    let text = dated_command("a", 0, 101, 1..=100) + &dated_command("a", 9000, 100, 2..=100);
-    assert_eq!(longest_silence(&text), 0.0);
-}
-
-#[test]
-fn a_long_break_in_a_loop_of_single_pings_is_skipped() {
-    let text: String =
-        (0..9).chain(3609..3620).map(|at| dated_command("a", at, 1, 1..=1)).collect();
-    let log = PingLog::read("log", &text).expect("it can be read");
-    assert!(log.gaps().is_empty());
-    assert_eq!(log.notes, ["Skipped 60 min in which ping was not running."]);
-}
-
-#[test]
-fn outages_of_two_hosts_are_not_one_on_windows() {
-    let heading = |host| format!("Pinging db [192.0.2.{host}] with 32 bytes of data:\n");
-    let reply = |host| format!("Reply from 192.0.2.{host}: bytes=32 time=9ms TTL=57\n");
-    let outage = "Request timed out.\n".repeat(2);
-    for (second, seconds) in [(1, 21.0), (2, 10.0)] {
-        let text = heading(1) + &reply(1) + &outage + &heading(second) + &outage + &reply(second);
-        assert_eq!(longest_silence(&text), seconds);
-    }
-}
-
-#[test]
-fn the_turn_of_another_host_does_not_prolong_an_outage() {
-    let text = dated_command("a", 0, 20, 1..=17)
-        + &dated_command("b", 20, 300, 1..=300)
-        + &dated_command("a", 320, 20, 1..=20);
-    assert_eq!(longest_silence(&text), 4.0);
 }

@@ -31,7 +31,7 @@ class ScenarioOptions(TypedDict, total=False):
     conditions: FileName
     """How network and processes behave: quiet, rack, zone, busy, wan, or a file of `hbsim show`."""
     ping: FileName | Iterable[FileName]
-    """Logs of `ping`."""
+    """Logs of `ping`. Each file is one run to one host."""
     gc: FileName | Iterable[FileName]
     """Garbage collection logs."""
     protocol: str | Iterable[str]
