@@ -1,7 +1,6 @@
 """Functions that all notebooks use: guesses and charts."""
 
 import math
-import warnings
 
 import altair as alt
 import pandas as pd
@@ -137,6 +136,3 @@ def theme():
 
 # Pictures work in any Jupyter, in a repository viewer, in print and without a network.
 alt.renderers.enable("png", ppi=144)
-
-# The checked claim about Kubernetes is about its old grace period, and only about the detection time.
-warnings.filterwarnings("ignore", "with a node-monitor-grace-period of 45 s or less")

@@ -37,7 +37,7 @@ pyplot.rcParams.update(
 
 def draw_grid() -> None:
     cells = pd.read_csv(RESULTS / "interval-timeout/summary.csv")
-    rates = cells.pivot(index="interval_s", columns="timeout_s", values="false_positives_per_node_day")
+    rates = cells.pivot(index="interval_s", columns="timeout_s", values="false_positives_per_day")
     scale = LogNorm(vmin=rates[rates > 0].min(axis=None), vmax=rates.max(axis=None))
 
     figure, axes = pyplot.subplots(figsize=(8, 4.4))
@@ -49,7 +49,7 @@ def draw_grid() -> None:
     axes.set_xticks(range(len(rates.columns)), [f"{timeout:g} s" for timeout in rates.columns])
     axes.set_yticks(range(len(rates.index)), [f"{interval:g} s" for interval in rates.index])
     axes.set(xlabel="timeout", ylabel="heartbeat interval")
-    axes.set_title("false positives per node per day", fontsize="medium", weight="normal")
+    axes.set_title("false positives per day", fontsize="medium", weight="normal")
     axes.grid(False)
     headline(figure, "Fit four heartbeats into the timeout; then only a longer timeout helps much")
     save(figure, "interval-timeout/grid.png")

@@ -19,7 +19,7 @@ pub(super) fn independent_members(scenario: &Scenario) -> u32 {
     let cluster = scenario.cluster();
     // A silent member cannot vote. That matters if a verdict needs most of the observers.
     let needs_each_peer = match scenario.topology_model().detection {
-        DetectionModel::Observers { observers, quorum, .. } => {
+        DetectionModel::Observers { observers, quorum } => {
             cluster.monitors == 0 && observers < quorum + SPARE_OBSERVERS
         }
         DetectionModel::Probes { others, confirmations, .. } => {

@@ -130,7 +130,7 @@ fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
         (&[kinds, timeouts, intervals, losses], 8, "gossip", "interval 1s, loss 0.1"),
     ] {
         let report = sweep(axes);
-        let Drawing::Curves { x, curves, .. } = chart(&report, "False positives per run") else {
+        let Drawing::Curves { x, curves, .. } = chart(&report, "False positives per day") else {
             panic!("no curves")
         };
         let last = curves.last().expect("a curve");
@@ -143,7 +143,7 @@ fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
             chart_titles(&report)[..3],
             [
                 "False positives against detection time",
-                "False positives per run",
+                "False positives per day",
                 "Mean detection time"
             ],
             "{axes:?}"
@@ -182,7 +182,7 @@ fn the_whole_run_is_drawn_only_if_it_has_more_than_the_first_partition() {
 #[test]
 fn a_count_of_zero_is_drawn_at_zero_with_its_upper_limit_in_the_band() {
     let report = sweep(&["detector.timeout=1500ms,2500ms,9s,12s"]);
-    let Curve { points, band, .. } = &curves(&report, "False positives per run")[0];
+    let Curve { points, band, .. } = &curves(&report, "False positives per day")[0];
     assert_eq!(points[2..], [[9.0, 0.0], [12.0, 0.0]]);
     assert!(band[2..].iter().all(|[_, low, high]| *low == 0.0 && *high > 0.9), "{band:?}");
 }
@@ -291,7 +291,7 @@ fn of_too_many_curves_the_first_and_the_last_are_drawn_and_the_title_says_so() {
 #[test]
 fn a_metric_that_is_zero_everywhere_gets_a_sentence_instead_of_a_chart() {
     let report = sweep(&["timeout=20s,30s"]);
-    let sentence = "False positives per run: always zero, with a 95 % upper limit of 0.999.";
+    let sentence = "False positives per day: always zero, with a 95 % upper limit of 719.";
     let spare = report.spare_charts.iter().find(|chart| chart.title == sentence).expect(sentence);
     assert!(matches!(spare.drawing, Drawing::Nothing));
     assert!(report.to_svg().contains("<title>Mean detection time</title>"));

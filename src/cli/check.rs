@@ -1,11 +1,10 @@
-//! `hbsim check`: reads a scenario, and estimates its cost from a short piece of a run.
+//! `hbsim check`: reads a scenario, and estimates its messages and its memory.
 
 use clap::Args;
 use hbsim_base::error::Error;
 
 use super::inputs::ScenarioArguments;
 use super::printing::{Status, print_cost};
-use super::progress::clock;
 use super::session::Resources;
 use crate::commands;
 use crate::commands::{Job, Session};
@@ -23,7 +22,7 @@ pub(super) fn check(arguments: &CheckArguments, session: &Session) -> Result<Sta
     let session = &arguments.resources.apply_to(session);
     if scenario.has_only_cases() {
         let keeps_runs = true;
-        return print_cost(Job::run_of_cases(scenario, session)?.cost(session, keeps_runs, clock)?);
+        return print_cost(Job::run_of_cases(scenario, session)?.cost(session, keeps_runs)?);
     }
-    print_cost(commands::check(&scenario, session, Some(clock))?)
+    print_cost(commands::check(&scenario, session)?)
 }

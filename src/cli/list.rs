@@ -1,4 +1,4 @@
-//! `hbsim list`: lists the built-in scenarios, and what theory predicts for real systems.
+//! `hbsim list`: lists the built-in scenarios and the presets of real systems.
 
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
@@ -27,8 +27,7 @@ fn groups_and_products() -> PossibleValuesParser {
     let groups = [
         PossibleValue::new("scenarios").help("Example scenarios"),
         PossibleValue::new("sweeps").help("Sweeps over many settings"),
-        PossibleValue::new("systems")
-            .help("Real systems with their default settings, and what theory predicts for them"),
+        PossibleValue::new("systems").help("Real systems with their default settings"),
     ];
     let products =
         SYSTEMS.iter().flat_map(BuiltIn::products).map(|name| PossibleValue::new(name).hide(true));

@@ -9,9 +9,9 @@ use std::env;
 use std::io::{self, IsTerminal, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{LazyLock, Once, OnceLock};
+use std::sync::{Once, OnceLock};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use hbsim_base::units::{counted, rough_duration};
 use hbsim_report::{Block, Report};
@@ -39,12 +39,6 @@ const BAR_STEPS: u64 = 1_000;
 /// standard error.
 const LINES_VARIABLE: &str = "HBSIM_PROGRESS_LINES";
 const LINES_PER_S: f64 = 5.0;
-
-/// The seconds since the first call.
-pub(super) fn clock() -> f64 {
-    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
-    START.elapsed().as_secs_f64()
-}
 
 /// A bar on standard error.
 pub(super) struct ProgressDisplay {

@@ -15,8 +15,8 @@ use crate::commands::Session;
 /// The name of the option.
 pub(super) const OPTION: &str = "protocol";
 /// The commands that read a scenario, or the results of one.
-const SUBCOMMANDS: [&str; 10] =
-    ["run", "sweep", "tune", "compare", "show", "check", "why", "explain", "report", "merge"];
+const SUBCOMMANDS: [&str; 9] =
+    ["run", "sweep", "tune", "compare", "show", "check", "why", "report", "merge"];
 
 /// Adds the option to a command that can use it.
 pub(super) fn with_option(command: Command) -> Command {

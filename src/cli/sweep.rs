@@ -22,7 +22,7 @@ pub(super) struct SweepArguments {
     /// can be repeated
     #[arg(long = "where", value_name = "CONDITION")]
     filters: Vec<String>,
-    /// Only list the cells, and estimate time and memory from a short piece of a run
+    /// Only list the cells, and estimate their messages and memory
     #[arg(long, conflicts_with = "report")]
     dry_run: bool,
     #[command(flatten)]

@@ -36,9 +36,9 @@ def interval_and_timeout(lesson: SimpleNamespace) -> None:
 
     three = lesson.grid.query("timeout_s == 3").set_index("interval_s")
     expect(three.detection_s_mean[0.25] - three.detection_s_mean[1], between=(0.3, 0.45))
-    expect(three.false_positives_per_node_day[1.5], about=578, within=15)
-    expect(three.false_positives_per_node_day[1], about=21, within=3)
-    expect(three.false_positives_per_node_day[0.5], about=2.4, within=1.2)
+    expect(three.false_positives_per_day[1.5], about=55_000, within=1400)
+    expect(three.false_positives_per_day[1], about=2000, within=280)
+    expect(three.false_positives_per_day[0.5], about=230, within=110)
 
 
 def loss_jitter_bursts(lesson: SimpleNamespace) -> None:
@@ -137,7 +137,7 @@ def choosing_a_timeout(lesson: SimpleNamespace) -> None:
     expect(9.9 / 7, about=1.41, within=0.01)
 
     counts = lesson.counts.set_index("interval_s")
-    counts["at_least"] = counts.false_positives_per_node_day_low * lesson.NODE_DAYS_PER_WEEK
+    counts["at_least"] = counts.false_positives_per_day_low * 7
     expect(counts.false_positives[1.4], about=0, within=0)
     expect(counts.at_most[1.4], about=2.1, within=0.01)
     for interval in (1.9, 2.4):
@@ -145,36 +145,6 @@ def choosing_a_timeout(lesson: SimpleNamespace) -> None:
         assert counts.at_least[interval] > 1
 
     expect(lesson.calculated, between=(lesson.low, lesson.high))
-
-
-def claims_checked(lesson: SimpleNamespace) -> None:
-    by = lesson.times.set_index("rule")["mean"]
-    expect(lesson.correct, about=1, within=0)
-    expect(len(lesson.times), about=12, within=0)
-    expect(by["three misses, interval 5 s"], about=12.6, within=0.15)
-    expect(by["Kubernetes node, grace period 40 s"], about=37.4, within=0.4)
-    expect(by["Kubernetes node, grace period 50 s (since 1.32)"], about=47.4, within=0.4)
-    expect(by["etcd lease of 10 s"], about=8.5, within=0.1)
-    expect(by["Elasticsearch, three checks of 10 s"], about=32.5, within=0.1)
-    expect(by["HDFS DataNode, 10 min 30 s"] / 60, about=13, within=0.3)
-    expect(630 / 60, about=10.5)
-    expect(by["Eureka instance, 90 s"], about=191, within=6)
-    expect(by["Cassandra, phi = 10 after 3 s"], about=23, within=0.3)
-
-    expect(lesson.traffic.calculated[0], about=4000, within=0)
-    expect(lesson.traffic.calculated[1], about=1000, within=0)
-    expect(lesson.traffic.calculated[2], about=99_000, within=0)
-    expect(lesson.traffic.calculated[3], about=124_750, within=0)
-    expect(lesson.traffic.calculated[4], about=250, within=2)
-
-    expect(lesson.rates.factor[0], about=5.5, within=0.5)
-    expect(lesson.rates.factor[1], about=150, within=40)
-    expect(lesson.rates.factor[2], about=22, within=8)
-    expect(lesson.rates.factor[3], about=4.3, within=0.7)
-    expect(lesson.rates.factor[4], between=(1e6, 3e6))
-
-    expect(lesson.systems.detection_s_mean.min(), about=0.77, within=0.02)
-    expect(lesson.systems.detection_s_mean.max() / 60, between=(12, 15))
 
 
 def answers(lesson: SimpleNamespace) -> None:
@@ -214,7 +184,3 @@ def answers(lesson: SimpleNamespace) -> None:
     expect(lesson.per_week(1.4, 7, nodes=2000), about=0.64, within=0.01)
     expect(lesson.per_week(0.7, 7), about=0.13, within=0.005)
     expect(lesson.fast.detection_s_p99.item(), between=(4.8, 5.0))
-
-    expect(lesson.swarm.detection_s_mean.item(), about=12.5, within=0.2)
-    expect(lesson.swarm.detection_s_max.item(), between=(15, 16.5))
-    expect(lesson.restarts.unnoticed.item() / lesson.restarts.crashes.item(), about=0.47, within=0.06)

@@ -55,26 +55,6 @@ fn settings_that_make_no_sense_together_get_an_error_that_says_what_to_write() {
 }
 
 #[test]
-fn failed_requests_per_month_need_faults_that_go_on() {
-    const RESTART: &str = "actions={restart={takes='10s'}}";
-    for (crash, actions, has_value) in [
-        ("mtbf='2m',for='30s'", "actions={remove={}}", true),
-        ("mtbf='10m',for='30s'", RESTART, true),
-        ("mtbf='2m',for='5m'", RESTART, false),
-        ("mtbf='2m'", "actions={remove={}}", false),
-        ("mtbf='2m',for='30s'", "actions={fence={}}", false),
-        ("mtbf='2d',for='30s'", RESTART, false),
-        ("every='1m',for='30s'", RESTART, false),
-    ] {
-        let faults = format!("faults=[{{kind='crash',nodes='each',{crash}}}]");
-        let changes = ["--set", &faults, "--set", actions, "--set", "duration=20m"];
-        let output =
-            hbsim_ok(&[&["run", "hung-node", "--format", "csv"], &changes[..]].concat()).stdout;
-        assert_eq!(output.contains("failed_requests_per_month"), has_value, "{crash} {actions}");
-    }
-}
-
-#[test]
 fn why_and_warnings_name_shallow_checks_actions_and_unsafe_leases() {
     for (command, expected) in [
         ("why hung-node", "Only a deep check finds it"),

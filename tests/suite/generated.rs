@@ -5,5 +5,4 @@ mod presets;
 mod promises;
 mod regions;
 mod stored_results;
-mod theory;
 mod topologies;

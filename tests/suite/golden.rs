@@ -39,6 +39,11 @@ fn built_in_scenarios_give_the_stored_results_and_reports_of_80_columns() {
         for line in output.stdout.lines() {
             assert!(line.chars().count() <= 80, "{name}: {} columns\n{line}", line.chars().count());
         }
+        for row in CsvTable::read(&results, "summary.csv").rows() {
+            for column in ["false_positives_per_day_high", "false_positives_per_node_day_high"] {
+                assert!(row.number(column) > Some(0.0), "{name} has no {column}");
+            }
+        }
         let stored = project().join(format!("tests/data/golden/{name}.csv"));
         differences.extend(difference(&stored, &stored_lines(&results)));
     }

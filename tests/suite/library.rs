@@ -33,7 +33,7 @@ fn answer(request: &Value, session: &Session) -> Result<Report, Error> {
 }
 
 /// Commands that simulate, each with its request.
-fn simulating_requests() -> [(&'static str, Value); 5] {
+fn simulating_requests() -> [(&'static str, Value); 4] {
     let scenario = input(SMALL);
     let axis = json!({ "key": "detector.timeout", "value": "2s,4s" });
     [
@@ -47,7 +47,6 @@ fn simulating_requests() -> [(&'static str, Value); 5] {
             "why - --run 2 --crash 1",
             json!({ "why": { "scenario": scenario, "run": 2, "crash": 1 } }),
         ),
-        ("explain - --run", json!({ "explain": { "scenario": scenario, "simulate": true } })),
     ]
 }
 
@@ -61,7 +60,7 @@ fn a_request_gives_the_same_bytes_as_its_command() {
     for (command, request) in simulating_requests().into_iter().chain([tune]) {
         let report = answer(&request, &Session::new()).expect(command);
         let mut formats = vec![("", report.to_string()), ("--format json", report.to_json())];
-        if !command.starts_with("why") && !command.starts_with("explain") {
+        if !command.starts_with("why") {
             formats
                 .extend([("--all", report.to_text(true)), ("--format csv", report.to_csv(false))]);
         }

@@ -39,7 +39,6 @@ mod slow_nodes;
 mod studies;
 mod survival;
 mod sweeps;
-mod theory;
 mod trace;
 mod true_statements;
 mod tuning;

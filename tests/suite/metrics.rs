@@ -152,6 +152,7 @@ fn nodes_that_are_always_marked_down_meet_no_goal_about_false_positives() {
         assert_values(&settings, &[(Metric::FalsePositives, 20.0), (Metric::StuckDown, 20.0)]);
         for metric in [
             Metric::FalsePositives,
+            Metric::FalsePositivesPerDay,
             Metric::FalsePositivesPerNodeDay,
             Metric::WrongOpinionsPerPairDay,
         ] {
@@ -161,19 +162,22 @@ fn nodes_that_are_always_marked_down_meet_no_goal_about_false_positives() {
 }
 
 #[test]
-fn a_fault_that_happens_once_has_a_count_but_no_rate() {
+fn only_a_fault_that_recurs_has_the_same_pace_in_a_longer_run() {
     let once = "faults=[{kind='partition',isolate='n0',at='1m',for='30s'}]";
-    for duration in ["duration=5m", "duration=20m"] {
+    for (duration, per_day) in [("duration=5m", 288.0), ("duration=20m", 72.0)] {
         assert_values(
             &[once, duration],
-            &[(Metric::FalsePositivesPerRun, 1.0), (Metric::StuckDown, 0.0)],
+            &[
+                (Metric::FalsePositivesPerRun, 1.0),
+                (Metric::FalsePositivesPerDay, per_day),
+                (Metric::StuckDown, 0.0),
+            ],
         );
         assert_values(
             &[once, duration, "faults.0.every=5m"],
-            &[(Metric::FalsePositivesPerNodeDay, 28.8)],
+            &[(Metric::FalsePositivesPerDay, 288.0), (Metric::FalsePositivesPerNodeDay, 28.8)],
         );
     }
-    assert_goal_missed(&[once], Metric::FalsePositivesPerNodeDay, "may change in a longer run");
 }
 
 /// Two losses in a row cause a false positive: 0.9 × 0.1² × 86,400 times a day.

@@ -129,11 +129,11 @@ fn the_start_of_a_run_is_no_daily_rate() {
         let number = |column| table.first().number(column).expect("a number");
         assert!(number("false_positives_at_start") > 10.0, "{protocol}");
         assert_eq!(number("false_positives"), 0.0, "{protocol}");
-        assert_eq!(number("false_positives_per_node_day"), 0.0, "{protocol}");
+        assert_eq!(number("false_positives_per_day"), 0.0, "{protocol}");
 
         let answer = text(&scenario, &["run", "-"]);
         assert!(answer.starts_with("At the start of a run"), "{answer}");
-        assert!(answer.contains("After that, there are no false positives."), "{answer}");
+        assert!(answer.contains("After that, there are no false positives in"), "{answer}");
 
         let sweep = ["sweep", "-", "--sweep", "warmup=0s,5m"];
         let table = hbsim_with_input(&scenario, &sweep).stdout;

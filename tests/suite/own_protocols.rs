@@ -234,7 +234,6 @@ fn all_commands_take_a_protocol() {
         ("why", json!({ "wrong_opinion": 1 }), everybody, "wrongly considered"),
         ("why", json!({ "wrong_opinion": 1 }), everybody, "is lost"),
         ("check", json!({}), everybody, "the same events twice"),
-        ("explain", json!({}), everybody, "none is known for this topology"),
         ("compare_topologies", json!({ "topologies": ["central", "pull"] }), everybody, "central"),
         (
             "tune",

@@ -68,7 +68,7 @@ fn report_of_a_run() {
         &[
             "small",
             "How fast, how often wrong, at what cost?",
-            "A false positive occurs ",
+            "At this pace, that is ",
             "<figure",
             "detection time",
             "Is it small?",
@@ -90,7 +90,7 @@ fn report_of_a_run_without_events() {
     let (folder, file) = folder_with_scenario("reports-no-events");
     let page =
         report_of(&folder, &["run", utf8(&file), "--set", "faults=[]", "--set", "network.loss=0"]);
-    assert_in_order(&page, &["No false positives.", "no crash to detect", "node-days: less than "]);
+    assert_in_order(&page, &["No false positives in ", "no crash to detect", ", or fewer than "]);
 }
 
 #[test]

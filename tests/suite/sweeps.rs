@@ -90,9 +90,7 @@ fn a_sweep_has_a_column_for_each_key() {
 #[test]
 fn commands_for_one_scenario_reject_a_sweep() {
     let file = "tests/data/sweeps/faults.toml";
-    for arguments in
-        [&["run"][..], &["why"], &["explain"], &["check"], &["compare"], &["show", "--resolved"]]
-    {
+    for arguments in [&["run"][..], &["why"], &["check"], &["compare"], &["show", "--resolved"]] {
         let output = hbsim(&[arguments, &[file]].concat());
         assert_eq!(
             (output.code, output.stdout.as_str()),

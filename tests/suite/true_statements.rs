@@ -121,7 +121,7 @@ fn sentences_agree_with_the_runs() {
             "if 2 global monitors agree",
             "",
         ),
-        ("run b.toml --replications=1 --set=loss=0.3", "in 1 run", "in every run"),
+        ("run b.toml --replications=1 --set=loss=0.3", "14 in 120 s", "in every run"),
         ("help window", "default 1000 for kind bertier", "chen and bertier"),
         ("sweep b.toml --sweep=timeout=20s --dry-run", "1 cell in 1 group", "1 groups"),
         (
@@ -163,26 +163,6 @@ fn a_comparison_gives_the_notes_on_the_conditions_of_each_scenario() {
         .expect("it can be written");
     let answer = hbsim_in(&folder, "compare b.toml office.toml --replications=1").stdout;
     assert!(answer.contains("For office: Measured on a holiday."), "{answer}");
-}
-
-#[test]
-fn each_detector_without_a_rate_gets_its_own_reason() {
-    let phi = "b.toml --set=detector={kind='phi'} --set=clients.rate=100/s";
-    let both = "--sweep=outages=learn,skip";
-    let per_day = "--show=false_positives_per_node_day";
-    let per_month = "--show=failed_requests_per_month";
-    let goal = "--set=outages=skip --set=expect=[{metric='failed_requests_per_month',below=1}]";
-    let learning = "At least one setting has no rate per day, because the detector is still";
-    let unsettled = "At least one setting has no rate per day, because the timeout";
-    for (command, right, wrong) in [
-        (format!("sweep {phi} {both}"), learning, "never settle"),
-        (format!("sweep {phi} {both} {per_day}"), learning, "There is no rate"),
-        (format!("sweep {phi} {both} {per_day}"), unsettled, "There is no rate"),
-        (format!("sweep {phi} {both} {per_month}"), "no rate per month, because the timeout", ""),
-        (format!("run {phi} {goal}"), "never settle", "use a warmup"),
-    ] {
-        check("rates", &[(&command, right, wrong)]);
-    }
 }
 
 #[test]

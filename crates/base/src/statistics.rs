@@ -30,7 +30,7 @@ pub mod special;
 
 pub use means::{mean, ratio};
 pub use paired::{Measured, RUNS_TO_COMPARE, paired_ratio};
-pub use poisson::{Bursts, count, expected_total_interval, rate, share, sum};
+pub use poisson::{Bursts, count, rate, share, sum};
 pub use quantiles::{PooledSamples, observations_to_bound, quantile};
 
 /// A value with its 95 % confidence interval.

@@ -85,7 +85,7 @@ def test_a_sweep_has_a_row_for_each_combination_and_numbers_in_its_columns() -> 
     assert results[["interval_s", "loss"]].to_numpy().tolist() == [[0.5, 0], [0.5, 0.1], [2, 0.1]]
     theory = 3 - results.interval_s[0] / 2
     assert results.detection_s_mean_low[0] < theory < results.detection_s_mean_high[0]
-    assert (results.false_positives_per_node_day_high > results.false_positives_per_node_day).all()
+    assert (results.false_positives_per_day_high > results.false_positives_per_day).all()
 
 
 @pytest.mark.parametrize(
@@ -169,8 +169,7 @@ def test_a_missed_goal_is_a_result_and_not_an_error(goal: str, is_missed: bool) 
     assert ("recommendation" in set(results.setting)) != is_missed
 
 
-def test_theory_explanations_and_systems() -> None:
-    assert hbsim.explain("first", nodes=50).set_index("claim").value["messages per second"] == 10
+def test_why_and_systems() -> None:
     assert hbsim.why("small.toml", {"network.loss": 0.2}) == command_line("why", "small.toml", "--set=network.loss=0.2")
     assert hbsim.systems().set_index("scenario").interval_s["kubernetes-node"] == 10
 

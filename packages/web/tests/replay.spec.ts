@@ -128,7 +128,7 @@ test("a coordinator's lane calls a node dead when the picture does", async ({ pa
 
 test("an exercise is graded while it is edited, keeps its task, and gives its lesson", async ({ page }) => {
   await open(page, "#/explore?scenario=2-gc-pauses");
-  await expect(page.locator(".fresh .grade tr", { hasText: "✗" })).toContainText("false_positives_per_node_day");
+  await expect(page.locator(".fresh .grade tr", { hasText: "✗" })).toContainText("false_positives_per_day");
   await page.getByLabel("The scenario as TOML").getByText('"3s"').click();
   for (const key of ["End", "ArrowLeft", "ArrowLeft", "Backspace", "9"]) await page.keyboard.press(key);
   await expect(page.locator(".fresh .grade")).toContainText(/^All goals are met.*Next: 3-flapping$/);

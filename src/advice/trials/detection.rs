@@ -189,8 +189,7 @@ impl Measurement<'_> {
     /// that needs most observers then takes longer, and the trials must show that slower case.
     fn waits_for_late_ticks(&self) -> bool {
         let scenario = self.trials.scenario;
-        let DetectionModel::Observers { observers, quorum, .. } =
-            scenario.topology_model().detection
+        let DetectionModel::Observers { observers, quorum } = scenario.topology_model().detection
         else {
             return false;
         };

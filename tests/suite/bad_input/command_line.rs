@@ -76,8 +76,6 @@ fn wrong_usage_is_rejected() {
         &["run", "frist"],
         &["show", "first", "--set", "seed=2"],
         &["generate", "completions", "clam"],
-        &["explain"],
-        &["explain", "first", "--format", "csv"],
     ] {
         let stderr = assert_rejected(&format!("{arguments:?}"), arguments).stderr;
         assert!(!stderr.is_empty(), "{arguments:?}");

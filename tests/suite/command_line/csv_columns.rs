@@ -16,8 +16,8 @@ fn table(command: &str) -> CsvTable {
 const CORE_COLUMNS: &str = "scenario,topology,nodes,interval_s,timeout_s,seed,replications,\
     crashes,undetected,detection_s_mean,detection_s_mean_low,detection_s_mean_high,\
     detection_s_p50,detection_s_p99,detected_s_mean,false_positives,false_positives_per_run,\
-    false_positives_per_run_low,false_positives_per_run_high,false_positives_per_node_day,\
-    false_positives_per_node_day_low,false_positives_per_node_day_high,messages_sent,\
+    false_positives_per_run_low,false_positives_per_run_high,false_positives_per_day,\
+    false_positives_per_day_low,false_positives_per_day_high,messages_sent,\
     messages_per_s,bytes_per_s,busiest_node_messages_per_s,busiest_node_bytes_per_s,finding,\
     already_dead,unnoticed,false_positives_at_start,false_downtime_s,decided_by,wrong_opinions,\
     main_cause";

@@ -66,7 +66,7 @@ fn a_key_of_the_cases_replaces_them_and_any_other_key_applies_to_all() {
 
 #[test]
 fn a_command_for_one_scenario_takes_the_first_case_and_says_so() {
-    for command in ["why", "explain", "tune", "show --resolved", "run --trace=-"] {
+    for command in ["why", "tune", "show --resolved", "run --trace=-"] {
         let output = hbsim(&Vec::from_iter(command.split(' ').chain(["split-brain"])));
         assert_eq!(output.code, Some(0), "{}", output.stderr);
         assert!((output.stdout + &output.stderr).contains("\"no quorum\""), "{command}");

@@ -121,7 +121,6 @@ fn list_contains_every_scenario_and_sweep() {
             (text.clone(), text)
         );
         let scenario = ScenarioInput::built_in(name).expect("it is built in");
-        // This plans all cells, but does not time them as `--dry-run` would.
         Session::new().answer(&Request::Describe { scenario, axes: Vec::new() }).expect(name);
         assert!(
             has_only_cases
@@ -138,7 +137,7 @@ fn list_contains_every_scenario_and_sweep() {
 }
 
 #[test]
-fn list_systems_gives_the_predictions_of_theory() {
+fn list_systems_gives_the_settings_of_each_preset() {
     let systems = scenarios().iter().filter(|name| name.starts_with("systems/")).count();
     let report = hbsim_ok(&["list", "systems"]).stdout;
     assert!(report.lines().all(|line| line.chars().count() <= 100), "{report}");
@@ -155,25 +154,9 @@ fn list_systems_gives_the_predictions_of_theory() {
             row.number("interval_s") > Some(0.0) && row.number("nodes") >= Some(2.0),
             "{row:?}"
         );
-        for column in
-            ["detection_s_best", "detection_s_mean", "detection_s_worst", "messages_per_s"]
-        {
-            let known = row.text(&format!("{column}_known"));
-            assert!(
-                ["exact", "at least", "at most", "unknown"].contains(&known),
-                "{name}: {known}"
-            );
-            assert!(known != "unknown" || row.number(column).is_none(), "{name} {column}: {row:?}");
-        }
-        if let (Some(best), Some(worst)) =
-            (row.number("detection_s_best"), row.number("detection_s_worst"))
-        {
-            assert!(best <= worst, "{name}");
-        }
     }
     let json = hbsim_ok(&["list", "systems", "--format", "json"]).stdout;
-    assert_eq!(json.matches("\"messages_per_s\": ").count(), systems);
-    assert!(json.contains("\"messages_per_s_known\": \"exact\""), "{json}");
+    assert_eq!(json.matches("\"interval_s\": ").count(), systems);
 }
 
 #[test]
@@ -184,7 +167,6 @@ fn every_command_finds_a_real_system_by_its_short_name() {
     for (command, options) in [
         ("run", &[][..]),
         ("why", &[]),
-        ("explain", &[]),
         ("check", &[]),
         ("show", &["--resolved"]),
         ("compare", &[]),

@@ -37,7 +37,6 @@ pages! {
     conclusions,
     conditions,
     errors,
-    explain,
     findings,
     goals,
     help,

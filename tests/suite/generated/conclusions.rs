@@ -36,9 +36,6 @@ const FEWEST_FOR_CAUSE: f64 = 10.0;
 /// The longest of some random waits easily differs by a third.
 const ABOUT_ONE_INTERVAL: Range<f64> = 0.75..1.33;
 
-/// The program gives a rate if each of its errors is below 5 %, and a run can have two.
-const RATE_FACTOR: f64 = 1.1;
-
 #[test]
 fn the_innocent_are_not_blamed() {
     check_innocence(0..10);
@@ -96,49 +93,36 @@ fn is_overload_nearly_tied(table: &CsvTable, generated: &Generated) -> bool {
     (1.0 - CLEAR_SHARE..CLEAR_SHARE).contains(&share) || ABOUT_ONE_INTERVAL.contains(&wait)
 }
 
-/// Law 5: the rate per day does not depend on the length of the run.
+#[test]
+fn a_figure_per_day_is_a_count_divided_by_the_measured_time() {
+    check_figures_per_day(0..30);
+}
+
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn a_rate_is_a_rate() {
-    let had_rate = for_each_scenario(slice(300, 0..3000), Generated::anywhere, |generated| {
-        // Most scenarios have no rate because of a disturbance at fixed times.
-        let calmer = generated.without_faults(is_planned_disturbance);
-        let has_rate = compare_rates(generated, "with all faults");
-        let has_calmer_rate = calmer.table != generated.table
-            && compare_rates(&calmer, "without its planned disturbances");
-        has_rate || has_calmer_rate
+fn a_figure_per_day_is_a_count_divided_by_the_measured_time_in_many_more_scenarios() {
+    check_figures_per_day(slice(300, 30..3000));
+}
+
+/// Law 5: no fault, detector or topology leaves the figure without a value or an interval.
+fn check_figures_per_day(seeds: impl IntoIterator<Item = u64>) {
+    /// The CSV has nine digits.
+    const ROUNDING: f64 = 1e-7;
+
+    let counts = for_each_scenario(seeds, Generated::anywhere, |generated| {
+        let Some(table) = results(generated) else { return 0.0 };
+        let number = |name| table.first().number(name).expect(name);
+        let measured = generated.scenario.duration - generated.scenario.warmup;
+        let days = number("replications") * measured.seconds() / 86_400.0;
+
+        let count = number("false_positives");
+        let per_day = number("false_positives_per_day");
+        assert!((per_day * days - count).abs() <= ROUNDING * count, "{per_day} in {days} days");
+        assert!(number("false_positives_per_day_low") <= per_day);
+        assert!(per_day < number("false_positives_per_day_high"));
+        count
     });
-    assert!(10 * had_rate.iter().filter(|had| **had).count() >= had_rate.len());
-}
-
-fn is_planned_disturbance(fault: &toml::Value) -> bool {
-    let stops_nodes = matches!(fault["kind"].as_str(), Some("crash" | "hang" | "leave" | "join"));
-    !stops_nodes && fault.get("mtbf").is_none()
-}
-
-/// Asserts that short and long runs agree. Returns whether both have a rate.
-fn compare_rates(generated: &Generated, variant: &str) -> bool {
-    let limits = |settings| {
-        let table = results(&generated.changed(&["clients"], settings)?)?;
-        let limit = |end| table.first().number(&format!("false_positives_per_node_day_{end}"));
-        Some(limit("low")?..limit("high")?)
-    };
-    let many = limits("duration = '5m'\nreplications = 20");
-    // So few runs cannot show a trend, so the settings must reveal it.
-    let few = limits("duration = '5m'\nreplications = 3");
-    if many.is_none() && few.is_none() {
-        return false;
-    }
-    let Some(long) = limits("duration = '30m'\nreplications = 10") else { return false };
-    for (runs, short) in [("many", &many), ("few", &few)] {
-        let Some(short) = short else { continue };
-        assert!(
-            short.start <= RATE_FACTOR * long.end && long.start <= RATE_FACTOR * short.end,
-            "seed {} {variant}: {short:?} in {runs} short runs, {long:?} in long ones",
-            generated.seed()
-        );
-    }
-    many.is_some()
+    assert!(counts.contains(&0.0) && counts.iter().any(|count| *count > 0.0));
 }
 
 /// `None` if the scenario is refused, for example because its messages are too large.

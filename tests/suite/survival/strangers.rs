@@ -138,7 +138,6 @@ fn no_name_sends_control_characters_to_the_terminal() {
         "run file.toml --all",
         "check NAME.toml",
         "why NAME.toml",
-        "explain NAME.toml",
         "show NAME.toml",
         "show NAME.toml --resolved",
         "compare NAME.toml NAME.out --all",

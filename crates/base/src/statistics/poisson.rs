@@ -62,7 +62,7 @@ impl Bursts {
 /// `None` if the total exposure is zero or infinite. Exposures must not be negative.
 pub fn rate(events: &[(u64, f64)], bursts: Bursts) -> Option<Estimate> {
     let runs = Runs::of_counts(events, bursts)?;
-    let Interval { low, high } = runs.interval(bursts, TAIL);
+    let Interval { low, high } = runs.interval(bursts);
     Some(Estimate {
         value: runs.total / runs.exposure,
         interval: Some(Interval { low: low / runs.exposure, high: high / runs.exposure }),
@@ -76,7 +76,7 @@ pub fn rate(events: &[(u64, f64)], bursts: Bursts) -> Option<Estimate> {
 pub fn count(counts: &[u64], bursts: Bursts) -> Estimate {
     let events: Vec<(u64, f64)> = counts.iter().map(|&count| (count, 1.0)).collect();
     match Runs::of_counts(&events, bursts) {
-        Some(runs) => Estimate { value: runs.total, interval: Some(runs.interval(bursts, TAIL)) },
+        Some(runs) => Estimate { value: runs.total, interval: Some(runs.interval(bursts)) },
         None => Estimate { value: 0.0, interval: None },
     }
 }
@@ -97,9 +97,9 @@ pub fn sum(amounts: &[f64], bursts: Bursts) -> Option<Estimate> {
     const SMALLEST_RELATIVE_VARIANCE: f64 = 1e-8;
     let runs = Runs::of(&Vec::from_iter(amounts.iter().map(|&amount| (amount, 1.0))))?;
     if runs.dispersion > SMALLEST_RELATIVE_VARIANCE * runs.total {
-        high = high.max(runs.interval_of_runs(bursts, TAIL).high);
+        high = high.max(runs.interval_of_runs(bursts).high);
     }
-    let interval = runs.with_error_of_logs(Interval { low: low.max(0.0), high }, bursts, TAIL);
+    let interval = runs.with_error_of_logs(Interval { low: low.max(0.0), high }, bursts);
     Some(Estimate { value, interval: Some(interval) })
 }
 
@@ -109,17 +109,9 @@ pub fn share(parts: &[(f64, f64)], bursts: Bursts) -> Option<Estimate> {
     let estimate = ratio(parts)?;
     let runs = Runs::of(parts)?;
     let of_total = estimate.scaled(runs.exposure);
-    let interval = of_total.interval.map(|ends| runs.with_error_of_logs(ends, bursts, TAIL));
+    let interval = of_total.interval.map(|ends| runs.with_error_of_logs(ends, bursts));
     let widened = Estimate { interval, ..of_total }.scaled(1.0 / runs.exposure);
     Some(Estimate { interval: widened.interval, ..estimate })
-}
-
-/// The interval of the expected total number of events that leaves out `tail` on each side. Each
-/// run is given as `(count, exposure)`.
-///
-/// `None` if the total exposure is zero.
-pub fn expected_total_interval(events: &[(u64, f64)], tail: f64) -> Option<Interval> {
-    Some(Runs::of_counts(events, Bursts::NONE)?.interval(Bursts::NONE, tail))
 }
 
 /// What the intervals need to know about the runs.
@@ -181,31 +173,31 @@ impl Runs {
     }
 
     /// The interval of the total that is expected from as many runs.
-    fn interval(&self, bursts: Bursts, tail: f64) -> Interval {
-        self.with_error_of_logs(self.interval_of_runs(bursts, tail), bursts, tail)
+    fn interval(&self, bursts: Bursts) -> Interval {
+        self.with_error_of_logs(self.interval_of_runs(bursts), bursts)
     }
 
     /// A log is a sample, and replaying it adds no evidence. If 2000 events come from 1000 replays,
     /// the log has shown only two. So the interval is at least 1000 times that of a count of two.
-    fn with_error_of_logs(&self, interval: Interval, bursts: Bursts, tail: f64) -> Interval {
+    fn with_error_of_logs(&self, interval: Interval, bursts: Bursts) -> Interval {
         let copies = bursts.copies_per_run * self.count;
         if copies == 0.0 {
             return interval;
         }
-        let of_log = gamma_interval(self.total, copies, copies, self.tail_as_seen(tail));
+        let of_log = gamma_interval(self.total, copies, copies, self.tail_as_seen());
         Interval { low: interval.low.min(of_log.low), high: interval.high.max(of_log.high) }
     }
 
     /// Without events, the upper limit is one-sided: `-ln 0.05` for 95 % (the "rule of three":
     /// Hanley and Lippman-Hand, JAMA 249, 1983).
-    fn tail_as_seen(&self, tail: f64) -> f64 {
-        if self.total == 0.0 { 2.0 * tail } else { tail }
+    fn tail_as_seen(&self) -> f64 {
+        if self.total == 0.0 { 2.0 * TAIL } else { TAIL }
     }
 
-    fn interval_of_runs(&self, bursts: Bursts, tail: f64) -> Interval {
+    fn interval_of_runs(&self, bursts: Bursts) -> Interval {
         // This interval only knows the bursts that the runs show, whose size is the dispersion.
         let as_seen =
-            gamma_interval(self.total, self.dispersion, self.dispersion, self.tail_as_seen(tail));
+            gamma_interval(self.total, self.dispersion, self.dispersion, self.tail_as_seen());
         if bursts.largest == 0.0 {
             return as_seen;
         }
@@ -214,7 +206,7 @@ impl Runs {
         // if the expected number of bursts is below the probability that the interval leaves out.
         let most_from_bursts = bursts.most_per_run * self.count;
         let expected_bursts = most_from_bursts / bursts.largest;
-        let may_contain_burst = expected_bursts >= tail;
+        let may_contain_burst = expected_bursts >= TAIL;
         let mut dispersion = self.dispersion;
         if self.count < RUNS_TO_SEE_BURSTS && may_contain_burst {
             dispersion = dispersion.max(bursts.largest.min(self.most_in_one_run));
@@ -222,7 +214,7 @@ impl Runs {
 
         // The upper limit allows for one more burst of the largest size. But if bursts are rare, it
         // rises by no more than `most_from_bursts`, an upper bound on their expected events.
-        let Interval { low, high } = gamma_interval(self.total, dispersion, bursts.largest, tail);
+        let Interval { low, high } = gamma_interval(self.total, dispersion, bursts.largest, TAIL);
         Interval { low, high: high.min(as_seen.high + most_from_bursts) }
     }
 }

@@ -1,4 +1,4 @@
-//! How long a crashed node is silent before it is suspected, for the formulas that predict results.
+//! How long a crashed node is silent before it is suspected, according to the settings.
 
 use hbsim_base::units::Span;
 

@@ -1,7 +1,7 @@
 //! How a metric is computed from the records of runs, and its interval.
 //!
-//! An *exposure* is the denominator of a rate: 6 false positives in an exposure of 3 node-days are
-//! a rate of 2 per node per day. A *burst* is a group of events with one cause, such as all false
+//! An *exposure* is the denominator of a rate: 6 false positives in an exposure of 3 days are a
+//! rate of 2 per day. A *burst* is a group of events with one cause, such as all false
 //! positives of one partition. Bursts make an interval wider.
 
 use hbsim_base::statistics;

@@ -64,7 +64,7 @@ pub(super) fn keys_of_timeout(
             let margin = in_one_unit(timeout - interval.times(misses));
             Some(vec![format!("detector.misses={misses}"), format!("detector.margin={margin}")])
         }
-        (ELECTION_TIMEOUT, DetectionModel::ElectionTimeout { min, max, .. }) => {
+        (ELECTION_TIMEOUT, DetectionModel::ElectionTimeout { min, max }) => {
             let ratio = (max.seconds() / min.seconds()).max(NARROWEST_ELECTION_RANGE);
             let longest =
                 Span::from_seconds(round_with(timeout.scaled(ratio).seconds(), 2, f64::ceil));

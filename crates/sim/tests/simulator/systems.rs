@@ -10,7 +10,6 @@ use std::fs;
 use hbsim_base::units::Span;
 use hbsim_engine::outcome::CrashRecord;
 use hbsim_sim::scenario::Scenario;
-use hbsim_sim::theory::{PredictedValue, Prediction};
 use hbsim_test_support::runs::{all_runs, first_run};
 use hbsim_test_support::{built_in, project, snapshots};
 
@@ -295,27 +294,9 @@ impl Found {
     fn is_within(&self, low: f64, high: f64) -> bool {
         low - LATENCY <= self.min && self.max <= high + LATENCY
     }
-
-    /// Whether the prediction of `hbsim explain`, if any, is right.
-    fn is_predicted(&self, prediction: &Prediction) -> bool {
-        let limits = |value: &PredictedValue, tolerance: f64| match value {
-            PredictedValue::Exactly(seconds) => (seconds - tolerance, seconds + tolerance),
-            PredictedValue::AtLeast(seconds) => (seconds - tolerance, f64::INFINITY),
-            PredictedValue::AtMost(seconds) => (0.0, seconds + tolerance),
-            PredictedValue::Unknown(_) => (0.0, f64::INFINITY),
-        };
-        let is_near = |value, found: f64, tolerance| {
-            let (low, high) = limits(value, tolerance);
-            low <= found && found <= high
-        };
-        is_near(&prediction.earliest, self.min, LATENCY)
-            && is_near(&prediction.mean, self.mean, TOLERANCE * self.mean + LATENCY)
-            && is_near(&prediction.latest, self.max, LATENCY)
-    }
 }
 
-/// Compares each row with what is known and with `hbsim explain`, and the figures with the stored
-/// table.
+/// Compares each row with what is known, and the figures with the stored table.
 fn compare(table: &str, rows: &[Row]) {
     let mut lines = "preset,settings,detected_by,known_min_s,known_mean_s,known_max_s,min_s,mean_s,mean_95_s,max_s,crashes\n".to_owned();
     let mut wrong = String::new();
@@ -339,11 +320,6 @@ fn compare(table: &str, rows: &[Row]) {
         );
         if !found.is_expected(known) {
             let _ = write!(wrong, "not as expected: {line}");
-        }
-        // The prediction is for the decision that counts.
-        let prediction = Prediction::of(&scenario);
-        if !matches!(detection, All) && !found.is_predicted(&prediction) {
-            let _ = writeln!(wrong, "not as predicted: {line}{prediction:?}");
         }
         lines += &line;
     }

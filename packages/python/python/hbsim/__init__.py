@@ -11,7 +11,7 @@ Each function runs the command of the same name. A scenario is a TOML file, a di
 import importlib.metadata
 
 from ._arguments import Changes, Options, Scenario, ScenarioOptions
-from ._commands import compare, explain, play, run, sweep, systems, tune, why
+from ._commands import compare, play, run, sweep, systems, tune, why
 from ._program import Error
 from ._results import Chart, Page, Results
 
@@ -27,7 +27,6 @@ __all__ = [
     "Scenario",
     "ScenarioOptions",
     "compare",
-    "explain",
     "play",
     "run",
     "sweep",

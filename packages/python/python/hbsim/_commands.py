@@ -1,7 +1,6 @@
 """One function for each command."""
 
 import io
-import json
 import re
 import tempfile
 from collections.abc import Iterable, Sequence
@@ -129,15 +128,8 @@ def why(scenario: Scenario, changes: Changes | None = None, **options: Unpack[Sc
     return call(command("why", [scenario], changes, options)).text
 
 
-def explain(scenario: Scenario, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> pd.DataFrame:
-    """What theory predicts, without a simulation. The result has a row for each claim."""
-    explanation = call([*command("explain", [scenario], changes, options), "--format=json"]).text
-    columns = ["topic", "claim", "relation", "value", "unit", "formula", "numbers", "reason", "metric"]
-    return pd.DataFrame(json.loads(explanation)["claims"], columns=columns)
-
-
 def systems() -> pd.DataFrame:
-    """The built-in real systems with their defaults, and what theory predicts for them."""
+    """The built-in real systems, with their default interval and timeout."""
     return pd.read_csv(io.StringIO(call(["list", "systems", "--format=csv"]).text))
 
 

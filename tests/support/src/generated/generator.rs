@@ -316,7 +316,7 @@ const WORDS: &[(&str, &[&str])] = &[
     ("PHASE", &["<'random'|'aligned'|'300ms'>"]),
 ];
 
-/// The timings of faults that have a rate. Some are rare, and some frequent.
+/// The timings of faults that recur. Some are rare, and some frequent.
 const LASTING_TIMINGS: &[&str] = &[
     "mtbf = <'1m'|'10m'|'2h'|'1d'>, for = <'100ms'|'900ms'|'2s'|'7s'|'25s'>",
     "mtbf = <'30s'|'10m'|'10m'|'2h'>, for = <{ kind = 'exponential', mean = '700ms' }|{ kind = \

@@ -4,7 +4,7 @@
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Toml};
 use super::experiment::{Experiment, s};
-use super::wrong_opinions::{ENDLESS_WINDOW, Expected};
+use super::wrong_opinions::Expected;
 
 #[derive(Clone, Copy)]
 struct Case {
@@ -86,7 +86,7 @@ fn wrong_opinions_with_normal_latency() {
     let mut answers = AnswerTable::new("phi-wrong-opinions");
     for (seed, (threshold, rate, duration)) in (2901..).zip(NORMAL_LATENCY) {
         let detector = format!(
-            "kind = 'phi', threshold = {threshold:?}, {ENDLESS_WINDOW}, min_deviation = '0s', \
+            "kind = 'phi', threshold = {threshold:?}, window = 1000000, min_deviation = '0s', \
              outages = 'learn'"
         );
         let latency = Toml("{ kind = 'normal', mean = '300ms', deviation = '50ms' }");

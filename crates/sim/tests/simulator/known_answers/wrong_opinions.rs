@@ -33,9 +33,6 @@ pub(super) struct Expected {
     pub accuracy: Option<f64>,
 }
 
-/// No run of these tests has so many heartbeats.
-pub(super) const ENDLESS_WINDOW: &str = "window = 1000000";
-
 impl Experiment {
     /// Runs for `horizon` seconds after a warm-up, with more lines in the scenario.
     pub(super) fn wrong_opinions(
@@ -47,15 +44,8 @@ impl Experiment {
         let records = self.run(1, &(runs(RUNS, warmup, horizon) + lines));
         let estimates = Estimates::of(&records);
         let value = |name| estimates.get(name).expect("there are wrong opinions").value;
-        // A theory may assume an endless window. That never fills, so hbsim only gives the counts.
-        let rate = if self.detector.contains(ENDLESS_WINDOW) {
-            let counts = Vec::from_iter(records.iter().map(count_and_seconds));
-            hbsim_base::statistics::ratio(&counts).expect("pairs were observed").value
-        } else {
-            1.0 / value(Metric::WrongOpinionRecurrenceMean)
-        };
         WrongOpinionSample {
-            rate,
+            rate: 1.0 / value(Metric::WrongOpinionRecurrenceMean),
             duration: value(Metric::WrongOpinionMean),
             accuracy: value(Metric::QueryAccuracy),
             records,
