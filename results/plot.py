@@ -58,7 +58,7 @@ def draw_grid() -> None:
 def draw_columns() -> None:
     rows = pd.read_csv(RESULTS / "topologies/summary.csv", index_col="topology")
     columns = {
-        "mean detection time (s)": rows.detected_s_mean,
+        "mean detection time (s)": rows.detection_s_mean,
         "false positives per run": rows.false_positives_per_run,
         "messages per second": rows.messages_per_s,
         "kB per second": rows.bytes_per_s / 1000,

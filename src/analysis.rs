@@ -1,5 +1,6 @@
 //! Searches over many scenarios, for `compare` and `tune`.
 //!
+//! - [`added_crash`] gives a scenario without a crash one.
 //! - [`settings`] lists the intervals and timeouts that a search can try.
 //! - [`search`] finds the first of them that is large enough.
 //! - [`topologies`] gives a scenario other topologies, and finds their worst node to lose.
@@ -7,6 +8,7 @@
 //!
 //! Its results are data, and `answers` makes reports of them.
 
+pub(crate) mod added_crash;
 pub(crate) mod search;
 pub(crate) mod settings;
 pub(crate) mod topologies;

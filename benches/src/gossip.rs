@@ -33,7 +33,7 @@ pub const GOSSIP: Workload = Workload {
         Figure {
             head: "messages",
             key: "messages",
-            hbsim: Some(Column::exactly("messages_sent")),
+            hbsim: Some(Column::exactly("messages_sent_per_run")),
             decimals: 0,
         },
         Figure { head: "detections", key: "detections", hbsim: None, decimals: 0 },
@@ -52,7 +52,7 @@ pub const GOSSIP: Workload = Workload {
         Figure {
             head: "false positives",
             key: "false_positives",
-            hbsim: Some(Column::exactly("wrong_opinions")),
+            hbsim: Some(Column::exactly("wrong_opinions_per_run")),
             decimals: 0,
         },
     ],

@@ -31,7 +31,7 @@ pub const PUSH: Workload = Workload {
         Figure {
             head: "heartbeats",
             key: "heartbeats",
-            hbsim: Some(Column::exactly("messages_sent")),
+            hbsim: Some(Column::exactly("messages_sent_per_run")),
             decimals: 0,
         },
         Figure {
@@ -49,7 +49,7 @@ pub const PUSH: Workload = Workload {
         Figure {
             head: "false positives",
             key: "false_positives",
-            hbsim: Some(Column::exactly("wrong_opinions")),
+            hbsim: Some(Column::exactly("wrong_opinions_per_run")),
             decimals: 0,
         },
     ],

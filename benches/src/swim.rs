@@ -22,7 +22,7 @@ pub const SWIM: Workload = Workload {
             head: "messages",
             key: "messages",
             // hbsim runs the complete protocol, so its rare suspicions cause additional messages.
-            hbsim: Some(Column { name: "messages_sent", slack: 0.03 }),
+            hbsim: Some(Column { name: "messages_sent_per_run", slack: 0.03 }),
             decimals: 0,
         },
         Figure { head: "probes", key: "probes", hbsim: None, decimals: 0 },

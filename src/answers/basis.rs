@@ -14,6 +14,8 @@ const BY_MAJORITY: &str = "a majority";
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Basis {
     pub decided_by: &'static str,
+    /// Whether one monitor or coordinator watches each node, so that its opinions are the verdicts.
+    pub has_single_observer: bool,
     /// The faults and keys of the file that do not act in this row.
     pub inactive: Option<String>,
     /// Where the monitors stand in a partition.
@@ -32,8 +34,11 @@ impl Basis {
         for (timeout, length) in scenario.other_timeouts() {
             timeouts.push(other_timeout_text(scenario, timeout, length).to_lowercase());
         }
+        let cluster = scenario.cluster();
         Basis {
             decided_by: decided_by(scenario),
+            has_single_observer: cluster.non_members() > 0
+                && (cluster.monitors <= 1 || scenario.topology_model().has_single_observer),
             inactive: scenario.inactive_text(),
             sides: sides_text(scenario).or(places_text(scenario).filter(|_| has_partition)),
             large_messages: large_messages(scenario),

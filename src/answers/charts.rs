@@ -3,30 +3,11 @@
 use hbsim_base::statistics::{Estimate, Interval};
 use hbsim_report::chart::{AxisUnit, NumberAxis};
 
-// The names that `--chart` takes. They are listed, so that a wrong one is refused before the
-// simulation.
-pub(crate) const CHARTS_OF_RUN: [&str; 9] = [
-    "durations",
-    "false-positives",
-    "detection",
-    "messages",
-    "observers",
-    "leaders",
-    "partition",
-    "crash",
-    "timeline",
-];
-pub(crate) const CHARTS_OF_SETTINGS: [&str; 8] = [
-    "false-positives",
-    "detection",
-    "false-downtime",
-    "messages",
-    "bytes",
-    "busiest-node",
-    "failed-requests",
-    "harm",
-];
-pub(crate) const CHARTS_OF_TUNE: [&str; 1] = ["trade-off"];
+// The names that `--chart` takes besides that of the figure. They are listed, so that a wrong one is
+// refused before the simulation.
+pub(crate) const CHARTS_OF_RUN: [&str; 7] =
+    ["durations", "messages", "observers", "leaders", "partition", "crash", "timeline"];
+pub(crate) const TRADE_OFF: &str = "trade-off";
 
 /// An axis of numbers.
 pub(crate) fn number_axis(label: impl Into<String>) -> NumberAxis {

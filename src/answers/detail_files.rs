@@ -13,7 +13,7 @@ use hbsim_sim::results::{CrashRecord, DetectedBy, Estimates, Metric, RunRecord};
 use hbsim_sim::run_files::time_cell;
 use hbsim_sim::scenario::Scenario;
 
-use super::summary::{setting_cells, value_cell};
+use super::summary::value_cell;
 
 /// `runs.csv` has these metrics even if the summary does not. The detected crashes are the weight
 /// of a run's mean detection time, and the wrong opinions show which runs `hbsim why` can explain.
@@ -87,16 +87,15 @@ impl DetailFiles {
         })
     }
 
-    /// Adds the runs of a setting. `keys` are its cells in the columns of the swept keys.
+    /// Adds the runs of a setting. Their rows begin with the cells of `setting`.
     pub(crate) fn add(
         &mut self,
-        keys: &[String],
+        setting: &[String],
         scenario: &Scenario,
         records: &[RunRecord],
     ) -> io::Result<()> {
-        let setting = setting_cells(scenario);
         for record in records {
-            let mut row = [keys, &setting, &[record.number.to_string()]].concat();
+            let mut row = [setting, &[record.number.to_string()]].concat();
             if let Some(detections) = &mut self.detections {
                 for crash in &record.outcome.crashes {
                     detections.add(&[&row[..], &crash_cells(scenario, record, crash)].concat())?;

@@ -9,8 +9,6 @@ use hbsim_sim::model::TopologyConfig;
 use hbsim_sim::results::{CrashOutcome, CrashRecord, DetectedBy, Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::Scenario;
 
-use super::clients::request_count;
-
 pub(crate) const TOO_LARGE: &str = "too large";
 /// The mark of a combination whose values contradict each other.
 pub(super) const IMPOSSIBLE: &str = "impossible";
@@ -163,7 +161,12 @@ impl Finding {
         findings
     }
 
-    /// What tables and the column `finding` say.
+    /// Whether it is about crashes without a detection time, and so a part of that result.
+    pub(super) fn is_missed_crash(self) -> bool {
+        matches!(self, Finding::Unobserved(_) | Finding::Undetected(_))
+    }
+
+    /// What the column `finding` of the CSV says.
     pub(crate) fn mark(self) -> &'static str {
         match self {
             Finding::TooLarge => TOO_LARGE,
@@ -179,11 +182,11 @@ impl Finding {
         }
     }
 
-    /// What the answer above a table says about all rows with its mark.
+    /// What a table or a chart says about all rows with this kind of finding.
     pub(super) fn meaning(self) -> &'static str {
         match self {
             Finding::TooLarge => {
-                "UDP cannot carry its messages, so there is no result; network.transport=tcp can"
+                "UDP cannot carry the messages, so there is no result; network.transport=tcp can"
             }
             Finding::Overload { .. } => "a node gets more messages than it can handle",
             Finding::Collapse { .. } => "most requests fail for a while in some runs",
@@ -191,14 +194,10 @@ impl Finding {
             Finding::SplitBrain { .. } => "two leaders accept writes at the same time",
             Finding::NoFailover { .. } => "a failover lacks the majority of all monitors",
             Finding::StuckDown { .. } => "live nodes stay marked down",
-            Finding::Unobserved(_) => {
-                "some crashes have too few live observers; the mean detection time leaves them out"
-            }
-            Finding::Undetected(_) => {
-                "some crashes are never detected; the mean detection time leaves them out"
-            }
+            Finding::Unobserved(_) => "too few observers are alive to detect some crashes",
+            Finding::Undetected(_) => "some crashes are never detected",
             Finding::Overlooked { .. } => {
-                "a dead node counts as alive for a long time that no detection time shows"
+                "a dead node counts as alive for far longer than the detection time"
             }
         }
     }
@@ -231,11 +230,11 @@ impl Finding {
             Finding::SplitBrain { writes_per_run, are_lost: true } => format!(
                 "An old leader accepts {} writes per run that are lost, because its successor \
                  lacks them.",
-                request_count(writes_per_run)
+                short_number(writes_per_run)
             ),
             Finding::SplitBrain { writes_per_run, are_lost: false } => format!(
                 "An old leader accepts {} conflicting writes per run.",
-                request_count(writes_per_run)
+                short_number(writes_per_run)
             ),
             Finding::NoFailover { verdicts } => format!(
                 "No failover follows {}, because it needs a majority of all monitors.",

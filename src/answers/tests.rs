@@ -74,19 +74,24 @@ fn compare(changes: &[&str]) -> Report {
         let (scenario, records) = simulate(&document(SMALL, changes));
         CellResult { scenario, records }
     });
-    comparison_report(&compared, &["a".to_owned(), "b".to_owned()], &[])
+    comparison_report(&compared, &[])
 }
 
-fn main_chart(report: &Report) -> Option<&Drawing> {
-    report
-        .overview
-        .iter()
-        .find_map(|block| if let Block::Chart(chart) = block { Some(&chart.drawing) } else { None })
+/// All charts, each followed by its panels.
+fn charts(report: &Report) -> Vec<&Chart> {
+    let mut charts = Vec::new();
+    for chart in report.charts() {
+        charts.push(chart);
+        if let Drawing::Panels { panels } = &chart.drawing {
+            charts.extend(panels);
+        }
+    }
+    charts
 }
 
 /// The chart with this title.
-fn chart<'a>(report: &'a Report, title: &str) -> &'a Drawing {
-    let found = report.charts().find(|chart| chart.title.starts_with(title));
+pub(super) fn chart<'a>(report: &'a Report, title: &str) -> &'a Drawing {
+    let found = charts(report).into_iter().find(|chart| chart.title.starts_with(title));
     &found.unwrap_or_else(|| panic!("no chart of {title} in {:?}", chart_titles(report))).drawing
 }
 
@@ -97,7 +102,7 @@ fn curves<'a>(report: &'a Report, title: &str) -> &'a [Curve] {
 
 /// The titles of all charts.
 fn chart_titles(report: &Report) -> Vec<&str> {
-    report.charts().map(|chart| &*chart.title).collect()
+    charts(report).into_iter().map(|chart| &*chart.title).collect()
 }
 
 #[test]
@@ -116,18 +121,22 @@ fn two_swept_keys_give_a_heatmap_in_the_order_of_their_values() {
 }
 
 #[test]
-fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
+fn the_timeout_or_another_number_is_the_x_axis_and_the_legend_names_all_other_keys() {
     let kinds = "topology.kind=pull,gossip";
-    let losses = "network.loss=0,0.1";
+    let losses = "network.loss=0,0.05,0.1";
     let intervals = "topology.interval=500ms,1s";
     let timeouts = "detector.timeout=3s,9s";
-    for (axes, lines, last_name, last_panel) in [
-        (&[timeouts][..], 1, "centralized", ""),
-        (&[intervals, timeouts], 2, "interval 1s", ""),
-        (&[timeouts, intervals], 2, "interval 1s", ""),
-        (&[timeouts, kinds], 2, "gossip", ""),
-        (&[intervals, timeouts, kinds], 4, "gossip", "interval 1s"),
-        (&[kinds, timeouts, intervals, losses], 8, "gossip", "interval 1s, loss 0.1"),
+    let formulas = "detector.timeout=3*interval,9*interval";
+    for (axes, x_label, last_x, lines, legend, last_name) in [
+        (&[timeouts][..], "timeout", 9.0, 1, "", "centralized"),
+        (&[intervals], "interval", 1.0, 1, "", "centralized"),
+        (&[intervals, timeouts], "timeout", 9.0, 2, "interval", "1s"),
+        (&[timeouts, intervals], "timeout", 9.0, 2, "interval", "1s"),
+        (&[formulas, intervals], "timeout", 9.0, 2, "interval", "1s"),
+        (&[timeouts, losses], "timeout", 9.0, 3, "loss", "0.1"),
+        (&[losses, intervals], "loss", 0.1, 2, "interval", "1s"),
+        (&[timeouts, kinds], "timeout", 9.0, 2, "topology", "gossip"),
+        (&[intervals, timeouts, kinds], "timeout", 9.0, 4, "interval, topology", "1s, gossip"),
     ] {
         let report = sweep(axes);
         let Drawing::Curves { x, curves, .. } = chart(&report, "False positives per day") else {
@@ -135,19 +144,44 @@ fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
         };
         let last = curves.last().expect("a curve");
         assert_eq!(
-            (&*x.label, curves.len(), &*last.name, &*last.panel),
-            ("timeout", lines, last_name, last_panel),
+            (&*x.label, last.points.last().map(|[x, _]| *x), curves.len()),
+            (x_label, Some(last_x), lines),
             "{axes:?}"
         );
-        assert_eq!(
-            chart_titles(&report)[..3],
-            [
-                "False positives against detection time",
-                "False positives per day",
-                "Mean detection time"
-            ],
-            "{axes:?}"
-        );
+        assert_eq!([&charts(&report)[0].key, &last.name], [legend, last_name], "{axes:?}");
+    }
+}
+
+#[test]
+fn the_figure_has_a_panel_for_each_column_of_numbers() {
+    let results = ["Mean detection time", "False positives per day", "Messages per s"];
+    let with_gossip = [
+        "Mean detection time",
+        "False positives per day",
+        "Messages per s",
+        "Wrong opinions per day",
+        "Bytes per s",
+        "Busiest node: messages per s",
+    ];
+    for (axis, panels) in [
+        // Neither has any false positives, and both have the same messages.
+        ("timeout=20s,30s", &results[..]),
+        ("interval=250ms,1s", &results),
+        ("topology=centralized,gossip", &with_gossip),
+        ("also_show=[['flaps_per_run'],[]]", &[&results[..], &["Flaps per run"]].concat()),
+    ] {
+        let report = sweep(&[axis]);
+        let Drawing::Panels { panels: drawn } = &charts(&report)[0].drawing else {
+            panic!("the figure does not come first")
+        };
+        let titles = drawn.iter().map(|panel| panel.title.trim_end_matches(": none"));
+        assert_eq!(Vec::from_iter(titles), panels, "{axis}");
+
+        let Block::Table(table) = &report.overview[0] else { panic!("no table") };
+        let mut headings = Vec::from_iter(table.columns[1..].iter().map(|column| &*column.name));
+        headings.retain(|heading| *heading != "main cause");
+        assert_eq!(headings.len(), panels.len(), "{axis}");
+        assert!(panels.iter().all(|title| headings.contains(&&*title.to_lowercase())), "{axis}");
     }
 }
 
@@ -204,11 +238,7 @@ fn a_crash_is_shown_close_up_with_its_last_heartbeats() {
 
 fn first_table(report: &Report) -> &[Vec<String>] {
     let Block::Table(table) = &report.overview[0] else { panic!("the table does not come first") };
-    assert!(
-        report.answer.split(". ").count() <= 2 && report.setup.contains("Each setting sends"),
-        "{}",
-        report.answer
-    );
+    assert!(report.answer.split(". ").count() <= 2, "{}", report.answer);
     &table.rows
 }
 
@@ -223,34 +253,35 @@ fn up_to_200_settings_are_all_shown_and_a_note_says_where_the_rest_is() {
 
 #[test]
 fn a_row_is_marked_for_what_was_observed_and_for_nothing_else() {
-    for (change, mark) in [
+    for (change, finding) in [
         ("faults.0.for=2s", None),
-        ("faults.0.kind=hang", Some("undetected")),
-        ("network.loss=1.0", Some("stuck down")),
-        ("cluster.capacity.per_message=200ms", Some("overload")),
+        ("faults.0.kind=hang", Some("some crashes are never detected")),
+        ("network.loss=1.0", Some("live nodes stay marked down")),
+        (
+            "cluster.capacity.per_message=200ms",
+            Some("a node gets more messages than it can handle"),
+        ),
         ("detector.timeout=900ms", None),
     ] {
-        let report = compare(&[change]);
+        let report = compare(&[change, "name=changed"]);
         let Block::Table(table) = &report.overview[0] else { panic!("no table") };
         let notes = table.columns.iter().position(|column| column.name == "note");
         let marks = notes.map(|notes| Vec::from_iter(table.rows.iter().map(|row| &*row[notes])));
-        assert_eq!(marks, mark.map(|mark| vec!["", mark]), "{change}");
-        let start = mark.map_or("Comparing".to_owned(), |mark| format!("In 1 scenario ({mark}), "));
-        assert!(report.answer.contains(&start), "{}", report.answer);
-        assert_eq!(report.answer.starts_with("In 1 scenario"), mark.is_some());
+        assert_eq!(marks, finding.map(|_| vec!["", "*"]), "{change}");
+        let sentence = finding.map(|finding| format!("With changed, {finding} (*)."));
+        assert_eq!(report.answer, sentence.unwrap_or_default());
     }
 }
 
 #[test]
-fn the_trade_off_comes_first_and_has_a_labelled_curve_for_each_design() {
+fn the_trade_off_has_a_labelled_curve_for_each_design() {
     for (axes, expected) in [
         (&["timeout=2s,3s"][..], "centralized: 2s, 3s"),
         (&["interval=500ms,1s"], "centralized: interval 500ms, interval 1s"),
         (&["timeout=2s,3s", "topology=pull,gossip"], "pull: 2s, 3s; gossip: 2s, 3s"),
         (
             &["timeout=2s,3s", "interval=100ms,200ms,500ms,1s"],
-            "interval 100ms: 2s, 3s; interval 200ms: 2s, 3s; interval 500ms: 2s, 3s; \
-             interval 1s: 2s, 3s",
+            "100ms: 2s, 3s; 200ms: 2s, 3s; 500ms: 2s, 3s; 1s: 2s, 3s",
         ),
         (
             &["detector=timeout,phi", "timeout=2s,3s", "threshold=2,8"],
@@ -258,7 +289,7 @@ fn the_trade_off_comes_first_and_has_a_labelled_curve_for_each_design() {
         ),
     ] {
         let report = sweep(axes);
-        let Some(Drawing::Curves { x, curves, .. }) = main_chart(&report) else {
+        let Drawing::Curves { x, curves, .. } = chart(&report, "False positives against") else {
             panic!("no curves")
         };
         let described = |curve: &Curve| {
@@ -284,15 +315,6 @@ fn beyond_four_curves_only_the_tooltip_names_the_timeout() {
 fn of_too_many_curves_the_first_and_the_last_are_drawn_and_the_title_says_so() {
     let report = sweep(&["timeout=2s,3s", "interval='100ms..1400ms step 100ms'"]);
     let curves = curves(&report, "False positives against");
-    assert_eq!([&curves[0].name, &curves[11].name], ["interval 100ms", "interval 1.4s"]);
+    assert_eq!([&curves[0].name, &curves[11].name], ["100ms", "1.4s"]);
     assert!(chart_titles(&report)[0].ends_with("(24 of 28 settings)"));
-}
-
-#[test]
-fn a_metric_that_is_zero_everywhere_gets_a_sentence_instead_of_a_chart() {
-    let report = sweep(&["timeout=20s,30s"]);
-    let sentence = "False positives per day: always zero, with a 95 % upper limit of 719.";
-    let spare = report.spare_charts.iter().find(|chart| chart.title == sentence).expect(sentence);
-    assert!(matches!(spare.drawing, Drawing::Nothing));
-    assert!(report.to_svg().contains("<title>Mean detection time</title>"));
 }

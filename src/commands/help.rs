@@ -276,9 +276,9 @@ mod tests {
     #[test]
     fn metrics_selectors_and_scenarios_are_found() {
         for (name, words) in [
-            ("flaps", "declared a node dead again"),
+            ("flaps_per_run", "declared a node dead again"),
             ("false_positives_loss", "false positives by cause"),
-            ("downtime", "false_downtime_s"),
+            ("downtime", "false_downtime_s_per_run"),
             ("metrics", "queued_share"),
             ("random:5", "random nodes"),
             ("selectors", "[cluster] has"),

@@ -122,10 +122,10 @@ def pauses_and_partitions(lesson: SimpleNamespace) -> None:
     expect(2.5 + 1, about=3.5)
 
     by = lesson.per_partition.loc
-    expect(by[1, "false_downtime_s"], about=288, within=3)
-    expect(by[1, "split_brain_s"], about=57.6, within=0.5)
-    expect(by[3, "false_downtime_s"], about=115, within=2)
-    expect(by[3, "split_brain_s"], between=(0, 0.5))
+    expect(by[1, "false_downtime_s_per_run"], about=288, within=3)
+    expect(by[1, "split_brain_s_per_run"], about=57.6, within=0.5)
+    expect(by[3, "false_downtime_s_per_run"], about=115, within=2)
+    expect(by[3, "split_brain_s_per_run"], between=(0, 0.5))
     expect(5 * 57.5, about=288, within=1)
     expect(2 * 57.5, about=115, within=0.1)
 
@@ -175,7 +175,7 @@ def answers(lesson: SimpleNamespace) -> None:
     expect(math.e**3, about=20, within=0.1)
     expect(rate("patient"), about=2, within=0.7)
     expect(rate("no_catch_up"), about=67, within=4)
-    expect(lesson.short.wrong_opinions.item() / lesson.short.replications.item(), about=12, within=0.2)
+    expect(lesson.short.wrong_opinions_per_run.item(), about=12, within=0.2)
     expect(lesson.short.wrong_opinion_s_mean.item(), about=0.5, within=0.05)
 
     expect(lesson.per_week(9.9 / 8, 8) * 52, about=0.19, within=0.01)

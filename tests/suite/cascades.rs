@@ -41,12 +41,12 @@ fn one_pause_takes_down_a_healthy_cluster_unless_it_has_one_of_the_cures() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn a_short_backlog_loses_only_the_excess_and_a_long_one_loses_everything() {
-    const OVERLOAD: &str = "failed_requests_overload";
+    const OVERLOAD: &str = "failed_requests_overload_per_run";
     compare(&[
         (
             "cascade",
             &[CRASH, SHALLOW],
-            &[(OVERLOAD, 270.0 * (235.0 - TOO_LONG_S)), ("failed_requests_crash", 450.0)],
+            &[(OVERLOAD, 270.0 * (235.0 - TOO_LONG_S)), ("failed_requests_crash_per_run", 450.0)],
         ),
         // A wait of 0.5 s is in time for clients and for probes.
         (
@@ -78,14 +78,14 @@ fn retries_add_load() {
         (
             "cascade",
             &[CRASH, FIVE, RETRY],
-            &[("failed_requests", 0.0), ("retried_requests", 54.0 * 5.0)],
+            &[("failed_requests_per_run", 0.0), ("retried_requests_per_run", 54.0 * 5.0)],
         ),
         // Requests fail from the pause on, until the backlog of 162 has shrunk to 100: 1.35 s after
         // the pause.
         (
             "cascade",
             &[ALL_PAUSED, FIVE, SHALLOW],
-            &[("unrecovered_runs", 0.0), ("failed_requests", 270.0 * (3.0 + 62.0 / 46.0))],
+            &[("unrecovered_runs", 0.0), ("failed_requests_per_run", 270.0 * (3.0 + 62.0 / 46.0))],
         ),
         ("cascade", &[ALL_PAUSED, FIVE, SHALLOW, RETRY], &[("unrecovered_runs", 1.0)]),
     ]);

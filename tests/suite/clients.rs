@@ -10,8 +10,9 @@ fn fewer_requests_fail_if_a_node_that_loses_most_packets_is_removed() {
         "sweep pull --nodes 10 --set clients.rate=100/s --set {fault} --sweep misses=3,1000 --format csv"
     );
     let table = CsvTable::parse(&hbsim_ok(&Vec::from_iter(command.split(' '))).stdout);
-    let failed =
-        Vec::from_iter(table.rows().map(|row| row.number("failed_requests").expect("a number")));
+    let failed = Vec::from_iter(
+        table.rows().map(|row| row.number("failed_requests_per_run").expect("a number")),
+    );
     assert!(10.0 * failed[0] < failed[1], "{failed:?}");
 }
 

@@ -7,17 +7,21 @@ const SMALL: &str = "duration = '2m'\ncluster.nodes = 20
     detector = { kind = 'timeout', timeout = '2500ms' }
     faults = [{ kind = 'crash', nodes = 'random:2', at = { between = ['100s', '110s'] } }]";
 
+/// The row of the table that divides the results of `other` by those of `first`.
 fn compare(first: ScenarioInput, other: ScenarioInput) -> String {
     let scenarios = vec![first.set("name", "a"), other.set("name", "b")];
     let request = Request::Compare { scenarios, sources: Vec::new() };
-    Session::new().threads(1).answer(&request).expect("they are valid").answer
+    let text =
+        Session::new().threads(1).answer(&request).expect("they are valid").to_markdown(true);
+    let (_, ratios) = text.split_once("Compared with a").expect("a section");
+    ratios.lines().find(|line| line.starts_with("| b |")).expect("a row").to_owned()
 }
 
 #[test]
 fn a_small_difference_is_found() {
     let readme = ScenarioInput::built_in("which-topology").expect("the README's file");
     let answer = compare(readme.clone(), readme.set("timeout", "5500ms"));
-    assert!(answer.starts_with("b has 8.5 % (2–14) fewer false positives than a."), "{answer}");
+    assert!(answer.ends_with("| 0.915 times (0.857–0.98) |"), "{answer}");
 }
 
 #[test]
@@ -42,7 +46,9 @@ fn designs_with_equal_truth_differ_for_at_most_one_seed_in_twenty() {
             let offset = if first == other { SEEDS } else { 0 };
             let answers =
                 (0..SEEDS).map(|seed| compare(design(first, seed), design(other, seed + offset)));
-            let claims = answers.filter(|answer| answer.contains("than a")).count() as u32;
+            let claims = answers
+                .filter(|answer| answer.contains(" times") || answer.contains("more"))
+                .count() as u32;
             println!("{first} and {other}, {runs} runs: {claims} claims");
             assert!(claims <= SEEDS / 20);
         }

@@ -216,7 +216,7 @@ run(Probes, 'probes')";
         ("seen = {}", "create it in start(): self.seen ="),
         ("KINDS = ['ping']", "If it is a constant, make it a tuple"),
         ("_pair = (1, set())", "share the set in Probes._pair"),
-        ("KINDS = ('ping',)", "✗  messages_per_s"),
+        ("KINDS = ('ping',)", "✗  messages per s"),
     ] {
         fs::write(&program, PROGRAM.replace("ATTRIBUTE", attribute)).expect("it can be written");
         let output = hbsim(&["run", utf8(&examples.join("11-broken-link.toml")), &protocol]);

@@ -128,12 +128,13 @@ fn a_sweep_of_a_rolling_restart_shows_how_many_verdicts_each_timeout_causes() {
 
     let table = csv(scenario, &format!("{sweep} --all-columns"));
     assert_eq!(table.column("finding"), [""; 4]);
-    let verdicts = Vec::from_iter(table.rows().filter_map(|row| row.number("verdicts")));
-    assert_eq!((verdicts[0], verdicts[3]), (300.0, 0.0));
+    let verdicts = Vec::from_iter(table.rows().filter_map(|row| row.number("verdicts_per_run")));
+    assert_eq!((verdicts[0], verdicts[3]), (100.0, 0.0));
     assert!(verdicts.is_sorted_by(|more, fewer| more > fewer), "{verdicts:?}");
 
-    let answer = text(scenario, sweep);
+    let answer = text(scenario, &format!("{sweep} --set also_show=['verdicts_per_run']"));
     assert!(answer.contains("verdicts") && !answer.contains("undetected"), "{answer}");
+    assert!(answer.contains("leaves out nodes that are back before the cluster"), "{answer}");
 }
 
 #[test]
@@ -174,11 +175,14 @@ fn a_hierarchy_misses_the_same_crashes_as_a_monitor_if_its_global_monitor_is_dea
 }
 
 #[test]
-fn the_core_columns_show_what_a_long_probation_hides() {
+fn a_sweep_says_what_a_long_probation_hides() {
     let faults = "faults = [{ kind = 'crash', nodes = 'each', mtbf = '30s', for = '10s' }]";
-    let table = csv(&format!("{TEN_NODES}{faults}"), "sweep - --sweep probation=0s,5m");
+    let scenario = format!("{TEN_NODES}{faults}");
+    let answer = text(&scenario, "sweep - --sweep probation=0s,5m");
+    assert!(answer.contains("leaves out nodes that are already marked down"), "{answer}");
 
-    for column in ["already_dead", "false_downtime_s"] {
+    let table = csv(&scenario, "sweep - --sweep probation=0s,5m --all-columns");
+    for column in ["already_dead", "false_downtime_s_per_run"] {
         let values = Vec::from_iter(table.rows().filter_map(|row| row.number(column)));
         assert!(values[1] > 10.0 * values[0], "{column}: {values:?}");
     }

@@ -48,7 +48,7 @@ fn detection_times_and_messages_are_exact_where_opinions_do_not_change_the_partn
             assert_eq!(sampled[column], full[column], "{column} with {change}");
         }
         for (column, tolerance) in
-            [("messages_per_s", 0.001), ("bytes_per_s", 0.02), ("wrong_opinions", 0.2)]
+            [("messages_per_s", 0.001), ("bytes_per_s", 0.02), ("wrong_opinions_per_run", 0.2)]
         {
             let ratio = number(&sampled, column) / number(&full, column);
             assert!((ratio - 1.0).abs() < tolerance, "{column} with {change}: {ratio}");
@@ -85,7 +85,8 @@ mod exhaustive {
                 .iter()
                 .filter(|[sampled, full]| contains_false_positives(sampled, full))
                 .count();
-            let ratios = (DETECTION.map(ratio), ["false_positives", "wrong_opinions"].map(ratio));
+            let ratios =
+                (DETECTION.map(ratio), ["false_positives", "wrong_opinions_per_run"].map(ratio));
             let result =
                 format!("{scenario}: {contained} of {SEEDS} contain it; ratios {ratios:.4?}");
             #[expect(
@@ -116,7 +117,7 @@ fn phi_gives_the_same_results_if_it_keeps_only_sums() {
             let phi = "--nodes 10 --set duration=2m --set detector={kind='phi',window=100}";
             simulate(&format!("benches/large.toml {phi} --set {faults} --set {change}"), "all")
         });
-        for column in ["detection_s_mean", "wrong_opinions"] {
+        for column in ["detection_s_mean", "wrong_opinions_per_run"] {
             assert!(
                 (number(&sums, column) - number(&all, column)).abs() < 1e-6,
                 "{column} with {change}"

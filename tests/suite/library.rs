@@ -92,7 +92,9 @@ fn the_example_prints_the_same_bytes_as_hbsim_tune() {
 #[test]
 fn a_simulation_has_the_digest_of_hbsim_run() {
     let digest = summary_with(ScenarioInput::new("small", SMALL), &["seed=5"]).digest();
-    assert!(hbsim_with_input(SMALL, &["run", "-", "--seed", "5"]).stdout.contains(&digest));
+    assert!(
+        hbsim_with_input(SMALL, &["run", "-", "--seed", "5", "--all"]).stdout.contains(&digest)
+    );
 }
 
 #[test]

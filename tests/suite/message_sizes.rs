@@ -190,11 +190,8 @@ fn in_a_sweep_or_a_comparison_only_that_row_is_too_large() {
             assert_eq!(row.text("finding") == "too large", *is_too_large, "{command}");
             assert_eq!(row.number("messages_per_s").is_none(), *is_too_large, "{command}");
         }
-        let words = if marks.contains(&true) {
-            "(too large), UDP cannot carry"
-        } else {
-            "TCP carries the messages"
-        };
+        let words =
+            if marks.contains(&true) { ", UDP cannot carry" } else { "TCP carries the messages" };
         assert!(hbsim(text, command).stdout.contains(words), "{command}");
     }
 }

@@ -92,7 +92,7 @@ fn the_time_to_detect_a_crash_again_is_undetected_downtime() {
         &[
             (Metric::DetectionMean, 2.501),
             (Metric::DetectionAllMean, 2.501),
-            (Metric::UndetectedDowntime, 2.0 * (2.501 + 3.0)),
+            (Metric::UndetectedDowntime, 2.501 + 3.0),
         ],
     );
 }
@@ -149,7 +149,7 @@ fn simultaneous_crashes_do_not_give_a_limit_for_the_p99() {
 fn nodes_that_are_always_marked_down_meet_no_goal_about_false_positives() {
     for warmup in ["warmup=0s", "warmup=1m"] {
         let settings = ["network.loss=1.0", warmup];
-        assert_values(&settings, &[(Metric::FalsePositives, 20.0), (Metric::StuckDown, 20.0)]);
+        assert_values(&settings, &[(Metric::FalsePositives, 20.0), (Metric::StuckDown, 10.0)]);
         for metric in [
             Metric::FalsePositives,
             Metric::FalsePositivesPerDay,

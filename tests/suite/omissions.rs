@@ -19,7 +19,7 @@ fn a_failover_of_sentinel_needs_a_majority_of_all_sentinels() {
             "redis-sentinel --nodes 1 --set topology.monitors={sentinels}
             --set faults=[{{{fault},at='1m'}}]"
         );
-        assert_eq!(metric("failovers", &scenario), failovers, "{scenario}");
+        assert_eq!(metric("failovers_per_run", &scenario), failovers, "{scenario}");
         let command = format!("run {scenario}");
         let text = hbsim(&Vec::from_iter(command.split_whitespace())).stdout.replace('\n', " ");
         assert_eq!(text.contains("needs a majority"), failovers == 0.0, "{text}");

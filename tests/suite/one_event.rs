@@ -132,14 +132,12 @@ fn the_start_of_a_run_is_no_daily_rate() {
         assert_eq!(number("false_positives_per_day"), 0.0, "{protocol}");
 
         let answer = text(&scenario, &["run", "-"]);
-        assert!(answer.starts_with("At the start of a run"), "{answer}");
-        assert!(answer.contains("After that, there are no false positives in"), "{answer}");
+        let (headline, after) = answer.split_once("After that,").expect("two sentences");
+        assert!(headline.contains("At the start of a run"), "{answer}");
+        assert!(after.contains("there are no false positives in"), "{answer}");
 
         let sweep = ["sweep", "-", "--sweep", "warmup=0s,5m"];
         let table = hbsim_with_input(&scenario, &sweep).stdout;
-        assert!(
-            table.lines().any(|line| line.contains("  the start")),
-            "a column shows them: {table}"
-        );
+        assert!(table.contains("With warmup 0s, further false positives at the start"), "{table}");
     }
 }

@@ -11,14 +11,14 @@ use crate::program::{hbsim_ok, scratch, utf8};
 
 /// Each outage, and the metric that shows it.
 const OUTAGES: [(&str, &str); 8] = [
-    ("github-2018", "conflicting_writes"),
-    ("github-2012", "failed_requests"),
-    ("broadcom-2012", "failed_requests"),
-    ("dynamodb-2015", "failed_requests"),
-    ("chef-2014", "failed_requests"),
-    ("stack-overflow-2016", "failed_requests"),
-    ("aws-2025", "failed_requests"),
-    ("doordash-2021", "failed_requests"),
+    ("github-2018", "conflicting_writes_per_run"),
+    ("github-2012", "failed_requests_per_run"),
+    ("broadcom-2012", "failed_requests_per_run"),
+    ("dynamodb-2015", "failed_requests_per_run"),
+    ("chef-2014", "failed_requests_per_run"),
+    ("stack-overflow-2016", "failed_requests_per_run"),
+    ("aws-2025", "failed_requests_per_run"),
+    ("doordash-2021", "failed_requests_per_run"),
 ];
 /// A cure makes the harm at least this many times smaller.
 const CLEARLY: f64 = 20.0;

@@ -34,7 +34,9 @@ fn its_command_gives_the_same_digest() {
         let words: Vec<&str> =
             report.command.split(' ').skip(1).map(|word| word.trim_matches('\'')).collect();
         assert!(
-            hbsim_ok(&words).stdout.contains(recording["digest"].as_str().expect("a digest")),
+            hbsim_ok(&[&words[..], &["--all"]].concat())
+                .stdout
+                .contains(recording["digest"].as_str().expect("a digest")),
             "{name}"
         );
     }
@@ -221,7 +223,7 @@ fn a_large_cluster_has_all_its_nodes_and_a_fair_sample_of_its_messages() {
         );
         let estimate =
             list(&recording, "messages").len() as f64 / seconds(&recording, "message_share");
-        let ratio = estimate / seconds(&recording["metrics"], "messages_sent");
+        let ratio = estimate / seconds(&recording["metrics"], "messages_sent_per_run");
         // The messages of the detailed nodes come on top of the sample.
         assert!((0.9..1.25).contains(&ratio), "{kind}: {ratio}");
         assert_eq!(recording["has_fixed_links"], kind != "gossip");

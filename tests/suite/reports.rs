@@ -117,7 +117,7 @@ fn report_of_a_sweep() {
     let page = report_of(&folder, &sweep);
     assert_in_order(
         &page,
-        &["for each setting", "against detection time", "<table", "metrics that differ"],
+        &["for each setting", "Results by", "<table", "against detection time", "that differ"],
     );
     // A finished sweep can be reported again without simulating.
     let out = folder.join("out");
@@ -150,7 +150,13 @@ fn report_of_a_comparison_or_of_several_results_folders() {
     let page = report_of(&folder, &["compare", utf8(&file), utf8(&other)]);
     assert_in_order(
         &page,
-        &["other.toml and small.toml", "against detection time", "<table", "that differ"],
+        &[
+            "Results by scenario",
+            "<table",
+            "against detection time",
+            "Compared with small",
+            "that differ",
+        ],
     );
     assert!(
         page.contains("Parentheses show") && page.contains("All scenarios have the same 4 crashes")
@@ -328,18 +334,19 @@ fn the_chart_of_tune_leaves_out_settings_with_which_restarts_loop() {
 }
 
 #[test]
-fn a_report_that_ends_in_svg_is_the_main_chart_alone() {
+fn a_report_that_ends_in_svg_is_the_first_chart_alone() {
     let (folder, file) = folder_with_scenario("reports-svg");
     let [out, chart, again] = ["out", "chart.svg", "again.SVG"].map(|name| folder.join(name));
-    let trade_off = "False positives against detection time";
+    let results = &["Mean detection time", "False positives per day", "Messages per s"][..];
+    let of_run = &["How long did detections take?", "When did false positives begin?"][..];
     for (command, titles) in [
-        ("run --set loss=0", &["crashes that were detected"][..]),
+        ("run --set loss=0", of_run),
         ("run --show detection,false_positives", &["Mean detection time", "False positives"]),
-        ("sweep --sweep timeout=2s,3s", &[trade_off]),
+        ("sweep --sweep timeout=2s,3s", results),
         ("sweep --sweep timeout=2s,3s --show bytes,elections", &["Bytes", "Elections"]),
-        ("run", &["How long were live nodes marked down"]),
-        ("compare game", &[trade_off]),
-        ("compare --topologies=pull,gossip", &["Busiest node"]),
+        ("run", of_run),
+        ("compare game", &["Mean detection time", "False positives", "Messages per s"]),
+        ("compare --topologies=pull,gossip", &[results, &["Bytes", "Busiest node"]].concat()),
         ("compare --topologies=pull --show bytes", &["Bytes"]),
         ("tune --set timeout=8s", &["How soon is a failure detected"]),
     ] {
@@ -350,7 +357,7 @@ fn a_report_that_ends_in_svg_is_the_main_chart_alone() {
         let svg = fs::read_to_string(&chart).expect("the chart");
 
         assert!(svg.starts_with("<svg ") && !svg.contains("var("), "{command}");
-        let lines = svg.split(r#"font-size="16" font-weight="600">"#).skip(1);
+        let lines = svg.split(r#"font-weight="600">"#).skip(1);
         let drawn = Vec::from_iter(lines.filter_map(|line| line.split('<').next()));
         assert_in_order(&drawn.join("\n"), titles);
         if !command.contains("--show") {
@@ -393,8 +400,8 @@ fn each_chart_of_a_page_can_be_written_by_its_name_with_a_title_and_a_subtitle()
     let (folder, file) = folder_with_scenario("reports-names");
     let [out, chart] = ["out", "chart.svg"].map(|name| folder.join(name));
     for (command, expected) in [
-        ("run --traffic", "durations detection false-positives messages crash timeline"),
-        ("sweep", "trade-off false-positives detection false-downtime heat-map"),
+        ("run --traffic", "results durations messages crash timeline"),
+        ("sweep", "results trade-off heat-map"),
         ("tune --set timeout=8s", "trade-off"),
     ] {
         let mut arguments = Vec::from_iter(command.split(' '));

@@ -30,7 +30,7 @@ fn every_topology_evicts_busy_nodes_unless_a_separate_thread_has_the_heartbeats(
         assert!(metric("false_positives_overload", &scenario) > 0.0, "{kind}");
         let cured = format!("{scenario} --set heartbeats_by=process");
         assert_eq!(metric("false_positives", &cured), 0.0, "{kind}");
-        assert_eq!(metric("failed_requests", &cured), 0.0, "{kind}");
+        assert_eq!(metric("failed_requests_per_run", &cured), 0.0, "{kind}");
     }
 }
 
@@ -79,7 +79,7 @@ fn a_surge_fails_the_requests_that_find_no_room() {
         let scenario = format!(
             "surge --set heartbeats_by=process --set clients={{rate='600/s',timeout='1m'{clients}}}"
         );
-        assert!((metric("failed_requests", &scenario) - failed).abs() < 1.0, "{clients}");
+        assert!((metric("failed_requests_per_run", &scenario) - failed).abs() < 1.0, "{clients}");
         let requests = 600.0 * 540.0 + 2400.0 * 60.0;
         assert!((metric("availability", &scenario) - (1.0 - failed / requests)).abs() < 1e-5);
     }
@@ -99,9 +99,11 @@ fn the_usual_network_fails_as_many_requests_as_a_degradation_of_all_nodes() {
             let scenario =
                 format!("surge --set timeout=5m --set clients={{rate='10/s'}} {clients}");
             let fault = format!("faults=[{{kind='degrade',nodes='all',at='0s',{degraded}}}]");
-            let expected = metric("failed_requests", &format!("{scenario} --set {fault}"));
-            let found =
-                metric("failed_requests", &format!("{scenario} --set faults=[] --set {usual}"));
+            let expected = metric("failed_requests_per_run", &format!("{scenario} --set {fault}"));
+            let found = metric(
+                "failed_requests_per_run",
+                &format!("{scenario} --set faults=[] --set {usual}"),
+            );
             assert!(
                 expected > 0.0 && (found / expected - 1.0).abs() < 0.01,
                 "{clients} {usual}: {found}, {expected}"
@@ -152,8 +154,8 @@ fn a_request_for_a_kubernetes_lease_has_half_of_the_renew_deadline() {
 fn a_pod_that_stays_slow_is_restarted_again_and_again() {
     let scenario = "kubernetes-liveness --nodes 1 --set duration=1h
         --set faults=[{kind='slow',nodes='n0',added_delay='3s',at='1m'}]";
-    assert_eq!(metric("restarts", scenario), 50.0);
-    assert_eq!(metric("restarts", &format!("{scenario} --set timeoutSeconds=4")), 0.0);
+    assert_eq!(metric("restarts_per_run", scenario), 50.0);
+    assert_eq!(metric("restarts_per_run", &format!("{scenario} --set timeoutSeconds=4")), 0.0);
 }
 
 #[test]

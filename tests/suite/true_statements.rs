@@ -44,7 +44,7 @@ fn goals_are_graded_by_what_they_ask() {
              --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
              --set=faults.1={kind='crash',nodes='m1',at='1s'} \
              --set=expect=[{metric='detection_first_s_mean',below='5s'}]",
-            "detection_first_s_mean",
+            "mean time until one observer knows below",
             "without being noticed",
         ),
         (
@@ -52,7 +52,7 @@ fn goals_are_graded_by_what_they_ask() {
              --set=faults=[{kind='crash',nodes='n1',at={between=['20s','30s']}}] \
              --set=faults.1={kind='crash',nodes='m0',at={between=['1s','62s']}} \
              --set=expect=[{metric='detection_s_p50',below='200s'}]",
-            "? detection_s_p50",
+            "? median detection time",
             "✗",
         ),
         (
@@ -81,7 +81,7 @@ fn goals_are_graded_by_what_they_ask() {
              --set=faults=[{kind='crash',nodes='n1',at='20s',for='10s'}] \
              --set=faults.1={kind='crash',nodes='n2',at='60s',for='5.5s'} \
              --set=faults.2={kind='pause',nodes='m1',at='59s',for='10s',on_resume='messages'}",
-            "✗ detection_all_s_mean",
+            "✗ mean time until all observers know",
             "",
         ),
     ];
@@ -128,14 +128,14 @@ fn sentences_agree_with_the_runs() {
             "sweep b.toml --format=csv --nodes=4 --replications=1 --set=duration=20s \
              --set=topology=peers --set=observers=all --sweep=quorum=3,1 --sweep=seed=1..201 \
              --set=faults=[{kind='partition',isolate='n0..n1',at='5s',for='10s'}]",
-            "split_brain_s",
+            "split_brain_s_per_run",
             "",
         ),
         (
             "sweep b.toml --set=clients.rate=100000/s --set=loss=0.2 \
              --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
              --sweep=timeout=2s,3s,4s --sweep=interval=500ms,1s",
-            "the confidence intervals of failed requests",
+            "packet loss 8.33 103,000",
             "",
         ),
         (
@@ -170,14 +170,10 @@ fn each_form_of_an_answer_blames_the_store_of_a_lease() {
     let dead_store = "b.toml --set=topology=lease \
         --set=faults=[{kind='crash',nodes='m0',at='20s',for='30s'}]";
     for (command, options, words) in [
-        ("run", "", "(an unavailable store or observer)"),
+        ("run", "--all", "(an unavailable store or observer)"),
         ("run", "--format=csv", "an unavailable store"),
         ("sweep", "--sweep=timeout=3s,4s", "an unavailable store"),
-        (
-            "run",
-            "--report=c.svg --chart=false-positives --set=poll_every=['1s','1s']",
-            ">an unavailable store",
-        ),
+        ("run", "--report=c.svg --set=poll_every=['1s','1s']", ">an unavailable store"),
     ] {
         check("store", &[(&format!("{command} {dead_store} {options}"), words, "")]);
     }
@@ -189,7 +185,7 @@ fn answers_tell_the_leader_from_its_followers_and_its_store() {
         (
             "run b.toml --set=topology=leader \
              --set=faults=[{kind='crash',nodes='leader',at='20s',for='10s'}]",
-            "s per crash; never two",
+            "missing for 6.12 s per run; never two",
             "",
         ),
         (

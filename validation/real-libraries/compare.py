@@ -138,7 +138,7 @@ def simulate(program: Path, model: Model, experiment: Experiment) -> Iterator[Ru
                 for column in ("detection_first_s", "detection_all_s")
             )
             size = float(row["bytes_per_s"]) * experiment.seconds
-            yield Run(wrong, int(row["wrong_opinions"]), first, last, int(row["messages_sent"]), size, row)
+            yield Run(wrong, int(row["wrong_opinions_per_run"]), first, last, int(row["messages_sent_per_run"]), size, row)
 
 
 def run_harness(program: Path, experiment: Experiment, seed: int) -> Run:
@@ -229,8 +229,8 @@ def check_answers_of_raft() -> None:
     outage = "--set=faults=[{kind='partition',isolate='leader',at='10s',for='10s'}]"
     crash = "--set=faults=[{kind='crash',nodes='leader',at={between=['10s','12s']}}]"
     for command, options, column in [
-        ("run", [outage, "--set=topology.check_quorum=false", "--all-columns"], "two_leaders_s"),
-        ("run", [crash, "--all-columns"], "failed_requests"),
+        ("run", [outage, "--set=topology.check_quorum=false", "--all-columns"], "two_leaders_s_per_run"),
+        ("run", [crash, "--all-columns"], "failed_requests_per_run"),
         ("run", [crash, "--all-columns"], "detection_s_mean"),
         ("tune", ["--set=faults=[]"], "detection_s_p99"),
     ]:

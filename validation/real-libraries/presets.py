@@ -39,11 +39,11 @@ class Election(Experiment):
         return [*values, f"faults=[{fault}]", f"network={{{self.network}}}"]
 
     def measure(self, run: Run) -> dict[str, list[float]]:
-        elections = float(run.columns["elections"])
+        elections = float(run.columns["elections_per_run"])
         return {
             FIRST: run.first_detections,
-            LEADERLESS: [float(run.columns["leaderless_s"])],
-            TWO_LEADERS: [float(run.columns["two_leaders_s"])],
+            LEADERLESS: [float(run.columns["leaderless_s_per_run"])],
+            TWO_LEADERS: [float(run.columns["two_leaders_s_per_run"])],
             ELECTIONS: [elections],
             ANY_ELECTION: [float(elections > 0)],
             MESSAGES: [run.messages / self.seconds],

@@ -37,9 +37,7 @@ pub(crate) fn to_html(report: &Report) -> String {
 
     // The first chart moves to the top, so that a small screen shows it together with the answer.
     let mut overview: Vec<&Block> = report.overview.iter().collect();
-    let first_chart =
-        overview.iter().position(|block| block.as_chart().is_some_and(Chart::has_drawing));
-    if let Some(position) = first_chart {
+    if let Some(position) = overview.iter().position(|block| block.as_chart().is_some()) {
         let chart = overview.remove(position);
         overview.insert(0, chart);
     }
@@ -65,8 +63,8 @@ pub(crate) fn to_html(report: &Report) -> String {
 
     out.push_str("</main>\n<footer>\n");
     write_paragraph(&mut out, NO_CLASS, &report.command);
-    for line in &report.footer {
-        write_paragraph(&mut out, NO_CLASS, line);
+    if let Some(digest) = &report.digest {
+        write_paragraph(&mut out, NO_CLASS, &format!("digest {digest}"));
     }
     write_paragraph(&mut out, NO_CLASS, concat!("hbsim ", env!("CARGO_PKG_VERSION")));
     out + "</footer>\n</div>\n</body>\n</html>\n"
@@ -139,9 +137,6 @@ fn write_block(out: &mut String, block: &Block, number: usize) {
 }
 
 fn write_chart(out: &mut String, chart: &Chart, number: usize) {
-    if !chart.has_drawing() {
-        return write_paragraph(out, "instead-of-chart", &chart.title);
-    }
     out.push_str("<figure class=\"chart\">\n");
     write_element(out, "figcaption", NO_CLASS, &with_attached_units(&chart.title));
     for (class, width) in CHART_WIDTHS {

@@ -3,12 +3,12 @@
 //! ```text
 //! topology  timeout  detection time
 //! gossip    5s        6.25 s (6.1–6.4)
-//!           10s      11.3 s  (11–11.6)  overload
+//!           10s      11.3 s  (11–11.6)  *
 //! ```
 //!
 //! The *key columns*, here `topology` and `timeout`, tell the rows apart. A cell has a *value*, and
 //! can have a confidence *interval* in parentheses. The *fraction* of a value is all from its
-//! decimal point on. `overload` is a *note*.
+//! decimal point on. The star is a *note*.
 //!
 //! A table has no line breaks of its own. [`fitting`] adapts it to the width of a screen.
 
@@ -20,6 +20,9 @@ use serde::Serialize;
 use super::screen::{BAD, FAINT, GOOD, NAME, PLAIN, STRONG, Screen};
 use super::text::{length, wrap_text};
 use super::{MET, MISSED, NOT_SHOWN};
+
+/// The note below a table with confidence intervals. Text leaves it out if a narrow screen has none.
+pub const NOTE_ON_INTERVALS: &str = "Parentheses show 95 % confidence intervals.";
 
 /// Between two columns.
 const GAP: &str = "  ";
@@ -55,27 +58,13 @@ pub struct TableColumn {
     pub name: String,
     /// Whether it contains numbers, which are aligned to the right.
     pub(crate) is_numeric: bool,
-    /// How readily text leaves it out if the table is too wide.
+    /// Whether it only explains another column in words, so that a narrow screen may leave it out.
     #[serde(skip)]
-    pub importance: Importance,
+    pub is_optional: bool,
     /// Whether text shows a value only once if all rows with the same first key have it.
     pub omits_repeats: bool,
     /// Whether it has notes on some rows. In text, they stand at the end of their rows.
     pub(crate) has_notes: bool,
-}
-
-/// A narrow screen loses the least important columns first.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Importance {
-    /// A detail.
-    Low,
-    /// It explains another column.
-    Medium,
-    /// It can change the conclusion.
-    High,
-    /// It is never left out.
-    #[default]
-    Essential,
 }
 
 impl TableColumn {
@@ -128,11 +117,10 @@ impl ReportTable {
         ReportTable { collapsed: true, ..self }
     }
 
-    /// Swaps rows and columns. The values of the first key become the headings. Notes are lost.
+    /// Swaps rows and columns. The values of the first key become the headings.
     pub fn transposed(&self) -> ReportTable {
         let mut rows = Vec::new();
-        for (position, column) in self.columns.iter().enumerate().filter(|(_, one)| !one.has_notes)
-        {
+        for (position, column) in self.columns.iter().enumerate() {
             let mut row = vec![column.name.clone()];
             row.extend(self.rows.iter().map(|old| old[position].trim().to_owned()));
             rows.push(row);
@@ -147,6 +135,11 @@ impl ReportTable {
             name.insert(0, '#');
         }
         ReportTable { key_columns: 1, is_on_side: true, ..ReportTable::new(&names, rows) }
+    }
+
+    /// Whether any cell has a confidence interval.
+    pub fn has_intervals(&self) -> bool {
+        self.rows.iter().flatten().any(|cell| !split_interval(cell).1.is_empty())
     }
 
     /// Whether the decimal points of a column are aligned. That needs results in a single unit,

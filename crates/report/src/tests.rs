@@ -42,7 +42,7 @@ fn page_of(text: &str) -> Report {
             Block::Chart(chart),
         ],
         details: vec![Section::new(text, details)],
-        footer: vec![name()],
+        digest: Some(name()),
         command: name(),
         ..Report::default()
     }

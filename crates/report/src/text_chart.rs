@@ -25,6 +25,11 @@ const HISTOGRAM_LINES: usize = 4;
 /// table.
 pub(crate) fn chart_text(chart: &Chart, screen: Screen) -> String {
     let picture = match &chart.drawing {
+        Drawing::Panels { panels } => {
+            let mut texts = Vec::from_iter(panels.iter().map(|panel| chart_text(panel, screen)));
+            texts.retain(|text| !text.is_empty());
+            return texts.join("\n");
+        }
         Drawing::StackedBars { x, categories, bars, .. } => {
             stacked_bars_text(&x.label, categories, bars)
         }
@@ -100,15 +105,9 @@ fn stacked_bars_text(label: &str, categories: &[String], bars: &[StackedBar]) ->
 fn shares_text(bars: &[ErrorBar]) -> String {
     let name_width = bars.iter().map(|bar| length(&bar.name)).max().unwrap_or(0);
     let mut text = String::new();
-    for ErrorBar { name, value, .. } in bars {
-        let bar = "█".repeat((value * FULL_BAR as f64).ceil() as usize);
-        let percent = format!("{:.1}", 100.0 * value);
-        let percent = match percent.as_str() {
-            "0.0" if *value > 0.0 => "<0.1",
-            "100.0" if *value < 1.0 => ">99.9",
-            rounded => rounded,
-        };
-        text += &format!("  {name:name_width$}  {percent:>5} %  {bar}\n");
+    for ErrorBar { name, value, text: percent, .. } in bars {
+        let bar = "█".repeat((value.unwrap_or(0.0) * FULL_BAR as f64).ceil() as usize);
+        text += &format!("  {name:name_width$}  {percent:>7}  {bar}\n");
     }
     text
 }

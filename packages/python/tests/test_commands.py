@@ -97,10 +97,10 @@ def test_a_sweep_has_a_row_for_each_combination_and_numbers_in_its_columns() -> 
         np.array([12_000, 2500, 8000], dtype="timedelta64[ms]"),
     ],
 )
-def test_swept_durations_sort_by_their_length(timeouts: object) -> None:
+def test_swept_durations_are_numbers_of_seconds(timeouts: object) -> None:
     results = hbsim.sweep("small.toml", {"timeout": timeouts})
-    assert list(results.sort_values("timeout").timeout) == ["2500ms", "8s", "12s"]
-    assert list(results.columns) == ["timeout", *hbsim.run("small.toml").columns]
+    assert sorted(results.timeout_s) == [2.5, 8, 12]
+    assert "timeout" not in results.columns
 
 
 def test_a_dictionary_is_the_same_as_a_file_in_the_current_folder(folder: Path) -> None:

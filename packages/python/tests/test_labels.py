@@ -52,4 +52,4 @@ def test_swept_numbers_stay_numbers_and_empty_cells_stay_missing() -> None:
     results = hbsim.sweep("small.toml", {"loss": [0, 1e-12, 1e-7, 0.1], "detector": detectors})
     assert list(results.loss.unique()) == [0, 1e-12, 1e-7, 0.1]
     assert list(results.misses.fillna(-1)) == [3, -1] * 4
-    assert list(results.timeout.isna()) == [True, False] * 4
+    assert list(results.timeout_s) == [3, 3] * 4

@@ -181,7 +181,7 @@ def test_roles_become_the_metrics_of_leaders() -> None:
         "small.toml", {"faults": []}, protocol=protocol(methods), nodes=2, replications=1, all_columns=True
     )
 
-    assert results["two_leaders_s"][0] == pytest.approx(300 - 10)
+    assert results["two_leaders_s_per_run"][0] == pytest.approx(300 - 10)
 
 
 def test_a_changed_file_is_another_version() -> None:
@@ -207,7 +207,7 @@ def test_adaptive_heartbeats_trade_detection_time_for_false_positives_only_in_co
     fixed, adaptive = results.iloc[0], results.iloc[1]
     seconds = results.tables["detections"].groupby(["node", "round_trips"])["detection_s"].mean()
 
-    assert adaptive["wrong_opinions"] < fixed["wrong_opinions"] / 3
+    assert adaptive["wrong_opinions_per_run"] < fixed["wrong_opinions_per_run"] / 3
     assert seconds["n0", 10] < 1.5 * seconds["n0", 0]
     assert seconds["n1", 10] > 3 * seconds["n1", 0]
 

@@ -298,7 +298,7 @@ const CLAIMS: Record<string, Claim[]> = {
       "A timeout only prevents the split brain if it outlasts the partition",
       (cases) => {
         for (const one of where(cases, { quorum: "1" }))
-          expect(Boolean(one.metrics.split_brain_s)).toBe(Number(one.values.timeout) < 13);
+          expect(Boolean(one.metrics.split_brain_s_per_run)).toBe(Number(one.values.timeout) < 13);
       },
     ],
     [
@@ -366,7 +366,7 @@ const CLAIMS: Record<string, Claim[]> = {
       (cases) => {
         for (const [smallest, largest] of linesAlong("fanout", cases).map(endsOf)) {
           expectRising([largest, smallest].map(({ recording }) => spreadOf(recording).points.at(-1)?.[0] ?? 0));
-          expect(largest.metrics.messages_sent).toBeGreaterThan(number(smallest.metrics, "messages_sent"));
+          expect(largest.metrics.messages_sent_per_run).toBeGreaterThan(number(smallest.metrics, "messages_sent_per_run"));
         }
       },
     ],

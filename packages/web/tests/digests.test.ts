@@ -72,7 +72,7 @@ describe.each(Object.entries(CASES))("%s", (table, cases) => {
       const scenario = withSettings(send<ScenarioInput>({ built_in: name }), settings);
       expect((await ask<Description>({ describe: { scenario } })).data.resolved).toContain(`kind = "${kind}"`);
       const { command, recording } = await runOf(scenario, ask);
-      expect(shell(command)).toContain(`digest ${recording.digest}`);
+      expect(shell(`${command} --all`)).toContain(`digest ${recording.digest}`);
     });
   }
 });

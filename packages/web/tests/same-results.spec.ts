@@ -16,7 +16,7 @@ const names = (kind: string): string[] =>
 
 async function expectDigestOfCommand(page: Page) {
   const command = await page.locator(".repeat pre").textContent();
-  expect(shell(command ?? "")).toContain(`digest ${await page.locator(".digest").textContent()}`);
+  expect(shell(`${command} --all`)).toContain(`digest ${await page.locator(".digest").textContent()}`);
 }
 
 async function expectNativeDigests(page: Page, names: string[]) {
@@ -102,7 +102,7 @@ for (const [what, own] of [
     shell(`hbsim play ${own} --out '${file}'`);
     await open(page, "", file);
     await expect(score(page)).toBeVisible();
-    expect(shell(`hbsim run ${own}`)).toContain(`digest ${await page.locator(".digest").textContent()}`);
+    expect(shell(`hbsim run ${own} --all`)).toContain(`digest ${await page.locator(".digest").textContent()}`);
     await expect(page).not.toHaveURL(/content=/);
   });
 }
@@ -121,7 +121,7 @@ test("the download with the changes gives the digest of the replay", async ({ pa
   await expect(score(page)).toBeVisible();
   const download = page.waitForEvent("download");
   await page.getByRole("button", { name: "with the changes below" }).click();
-  const output = shell(`hbsim run - < '${await (await download).path()}'`);
+  const output = shell(`hbsim run - --all < '${await (await download).path()}'`);
   expect(output).toContain(`digest ${await page.locator(".digest").textContent()}`);
 });
 

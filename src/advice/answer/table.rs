@@ -1,5 +1,6 @@
 //! The table of `hbsim tune`, with a row for each setting, and the same rows as a chart.
 
+use hbsim_base::units::short_duration;
 use hbsim_report::ReportTable;
 use hbsim_report::chart::{Chart, Drawing, ErrorBar};
 use hbsim_sim::scenario::Scenario;
@@ -9,7 +10,7 @@ use super::changes::{changed_values, values_of};
 use super::figure::Figure;
 use crate::advice::evidence::is_unmeasured;
 use crate::advice::node_fault::NodeFault;
-use crate::answers::charts::time_axis;
+use crate::answers::charts::{TRADE_OFF, time_axis};
 
 /// Figures that differ by less than this share only do so by chance.
 const NOISE: f64 = 0.02;
@@ -115,7 +116,8 @@ pub(super) fn chart(advice: &Advice) -> Option<Chart> {
                 bars.push(ErrorBar {
                     name: name.clone(),
                     group: (*group).to_owned(),
-                    value,
+                    value: Some(value),
+                    text: short_duration(value),
                     ..ErrorBar::default()
                 });
             }
@@ -125,7 +127,7 @@ pub(super) fn chart(advice: &Advice) -> Option<Chart> {
         return None;
     }
     Some(Chart::new(
-        "trade-off",
+        TRADE_OFF,
         "How soon is a failure detected, and which faults are survived?",
         "The detection time and the longest harmless faults of each setting.",
         Drawing::ErrorBars { x: time_axis("time"), bars },

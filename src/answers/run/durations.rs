@@ -45,7 +45,8 @@ pub(super) fn durations_chart(report: &RunReport<'_>) -> Option<Chart> {
     let bar = |name: String, group: &str, count: u64| ErrorBar {
         name,
         group: group.to_owned(),
-        value: round_for_chart(count as f64 / all),
+        value: Some(round_for_chart(count as f64 / all)),
+        text: percent(count as f64 / all),
         ..ErrorBar::default()
     };
     let mut bars = Vec::new();
@@ -60,12 +61,13 @@ pub(super) fn durations_chart(report: &RunReport<'_>) -> Option<Chart> {
         bars.push(bar("all others".to_owned(), "others", others));
     }
 
-    let largest = bars.iter().max_by(|one, other| one.value.total_cmp(&other.value))?;
+    let largest =
+        bars.iter().reduce(|one, other| if other.value >= one.value { other } else { one })?;
     let and_why = if report.scenario.knows_causes() { ", and why" } else { "" };
     Some(Chart::new(
         "durations",
         format!("How long were live nodes marked down{and_why}?"),
-        format!("The largest bar is {}, with {}.", largest.name, percent(largest.value)),
+        format!("The largest bar is {}, with {}.", largest.name, largest.text),
         Drawing::ErrorBars { x: share_axis("share of the false positives, by duration"), bars },
     ))
 }

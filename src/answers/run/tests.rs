@@ -3,7 +3,7 @@
 use hbsim_report::chart::{Drawing, NodeCondition};
 use hbsim_report::{Block, WIDTH};
 
-use crate::answers::tests::{SMALL, run_report};
+use crate::answers::tests::{SMALL, chart, run_report};
 use crate::built_in;
 
 fn shipped(name: &str) -> &'static str {
@@ -58,8 +58,9 @@ fn a_time_axis_shades_the_faults_that_all_runs_have_at_the_same_time() {
     ] {
         let fault = format!("faults=[{{kind='partition',isolate='n0',for='10s',{timing}}}]");
         let report = run_report(SMALL, &[&fault]);
-        let chart = report.charts().find(|chart| chart.name == "false-positives").expect("a chart");
-        let Drawing::StackedBars { vertical_lines, .. } = &chart.drawing else { panic!("no bars") };
+        let Drawing::StackedBars { vertical_lines, .. } = chart(&report, "When did false") else {
+            panic!("no bars")
+        };
         let shaded = vertical_lines.iter().map(|line| [line.at, line.until.expect("an end")]);
         assert_eq!(Vec::from_iter(shaded), expected, "{timing}");
     }

@@ -16,8 +16,11 @@ fn sweep(nodes: &str, cases: &str, more: &[&str]) -> String {
 
 /// The first word of each row that is marked as overloaded.
 fn overloaded(text: &str) -> Vec<&str> {
+    // Overload is the first finding, so it has one star.
+    let has_overload =
+        Vec::from_iter(text.split_whitespace()).join(" ").contains("it can handle (*)");
     text.lines()
-        .filter(|line| line.ends_with("  overload"))
+        .filter(|line| has_overload && line.ends_with("  *"))
         .filter_map(|line| line.split_whitespace().next())
         .collect()
 }

@@ -13,11 +13,14 @@ fn a_row_equals_the_result_of_run_with_the_same_changes() {
     let changes =
         ["--set", "faults.0.nodes=n3", "--seed", "7", "--replications", "3", "--format", "csv"];
     let both = hbsim_ok(&[&["compare", "first", "timeout-or-misses"], &changes[..]].concat());
-    let rows: Vec<&str> = both.stdout.lines().collect();
-    assert_eq!(rows.len(), 3);
-    for (row, name) in [(1, "first"), (2, "timeout-or-misses")] {
-        let alone = hbsim_ok(&[&["run", name], &changes[..]].concat()).stdout;
-        assert_eq!(alone.lines().collect::<Vec<_>>(), [rows[0], rows[row]], "{name}");
+    let table = CsvTable::parse(&both.stdout);
+    assert_eq!(table.rows().len(), 2);
+    for (row, name) in table.rows().zip(["first", "timeout-or-misses"]) {
+        // The table of `run` shows more, so its CSV has further columns.
+        let alone = CsvTable::parse(&hbsim_ok(&[&["run", name], &changes[..]].concat()).stdout);
+        for column in &table.columns {
+            assert_eq!(alone.column(column), [row.text(column)], "{name}: {column}");
+        }
     }
     assert!(both.stderr.contains("All scenarios have the same 3 crashes"), "{}", both.stderr);
     let json =

@@ -14,34 +14,47 @@ fn table(command: &str) -> CsvTable {
 }
 
 const CORE_COLUMNS: &str = "scenario,topology,nodes,interval_s,timeout_s,seed,replications,\
-    crashes,undetected,detection_s_mean,detection_s_mean_low,detection_s_mean_high,\
-    detection_s_p50,detection_s_p99,detected_s_mean,false_positives,false_positives_per_run,\
-    false_positives_per_run_low,false_positives_per_run_high,false_positives_per_day,\
-    false_positives_per_day_low,false_positives_per_day_high,messages_sent,\
-    messages_per_s,bytes_per_s,busiest_node_messages_per_s,busiest_node_bytes_per_s,finding,\
-    already_dead,unnoticed,false_positives_at_start,false_downtime_s,decided_by,wrong_opinions,\
-    main_cause";
+    measured_s,crashes,detection_s_mean,detection_s_mean_low,detection_s_mean_high,\
+    false_positives,false_positives_per_run,false_positives_per_day,false_positives_per_day_low,\
+    false_positives_per_day_high,messages_per_s,messages_per_s_low,messages_per_s_high,\
+    bytes_per_s,busiest_node_messages_per_s,finding";
 
 #[test]
-fn all_commands_have_the_core_columns_after_the_swept_keys_and_others_only_at_the_end() {
+fn all_commands_have_the_core_columns_after_the_swept_keys_and_then_what_their_table_shows() {
+    let quantiles = "detection_s_p50,detection_s_p99,detection_s_max";
+    let count = "false_positives_per_run_low,false_positives_per_run_high";
+    let opinions = "wrong_opinions_per_run";
+    let downtime = "false_downtime_s_per_run";
+    let split_brain = "split_brain_s_per_run";
+    let leader = "leaderless_s_per_run,two_leaders_s_per_run,elections_per_run,\
+        unnecessary_elections_per_run";
     for (command, keys, further) in [
-        ("run first", "", ""),
-        ("run gc-pauses", "", ""),
-        ("run split-brain --set sweep={}", "", ",split_brain_s"),
-        ("run split-brain", "case,", ",split_brain_s"),
-        ("run first --set faults=[]", "", ""),
-        ("run leader", "", ",leaderless_s,two_leaders_s"),
-        ("compare first pull", "", ""),
-        ("sweep first --sweep detector.misses=2,3", "misses,", ""),
-        ("sweep first --sweep interval=2s,3s --sweep seed=1,2", "interval,", ""),
+        ("run first", "", &[quantiles, count][..]),
+        ("run gc-pauses", "", &["main_cause", quantiles, count, downtime]),
+        (
+            "run split-brain --set sweep={}",
+            "",
+            &["main_cause", count, opinions, "wrong_opinions_per_day", downtime, split_brain],
+        ),
+        ("run split-brain", "case,", &["main_cause", count, opinions, split_brain]),
+        ("run first --set faults=[]", "", &[count]),
+        ("run leader", "", &[quantiles, count, "wrong_opinions_per_day", downtime, leader]),
+        ("compare first pull", "", &[]),
+        ("sweep first --sweep detector.misses=2,3", "misses,", &[]),
+        ("sweep first --sweep interval=2s,3s --sweep seed=1,2", "", &[]),
     ] {
         let [main, all] = [table(command), table(&format!("{command} --all-columns"))];
-        assert_eq!(main.columns.join(","), format!("{keys}{CORE_COLUMNS}{further}"), "{command}");
-        assert!(all.columns.starts_with(&main.columns) && all.columns.len() > 60, "{command}");
+        assert_eq!(
+            main.columns.join(","),
+            keys.to_owned() + &[&[CORE_COLUMNS], further].concat().join(","),
+            "{command}"
+        );
+        assert!(all.columns.join(",").starts_with(&format!("{keys}{CORE_COLUMNS}")), "{command}");
+        assert!(all.columns.len() > 60, "{command}");
         for name in &main.columns {
             assert_eq!(main.column(name), all.column(name), "{command}: {name}");
         }
-        for name in &all.columns[main.columns.len()..] {
+        for name in all.columns.iter().filter(|name| !main.columns.contains(name)) {
             assert!(
                 !name.contains('.') && !all.column(name).concat().is_empty(),
                 "{command}: {name}"
@@ -75,6 +88,7 @@ fn means_of_runs_and_of_detections_equal_the_summary() {
         let out = scratch("csv-means").join("out");
         hbsim_for_results(&Vec::from_iter(command.split(' ').chain(SMALL).chain([
             "--detections",
+            "--all-columns",
             "--out",
             utf8(&out),
         ])));
@@ -118,9 +132,8 @@ fn mean<'a>(rows: impl Iterator<Item = Row<'a>>, column: &str, weight: Option<&s
 }
 
 #[test]
-fn swept_values_have_plain_names_and_durations_are_also_in_seconds() {
+fn swept_values_have_plain_names_and_durations_are_in_seconds() {
     for (axes, column, cells) in [
-        ("topology.interval=2500ms,1m", "interval", ["2500ms", "1m"]),
         ("topology.interval=2500ms,1m", "interval_s", ["2.5", "60"]),
         ("network.loss=0,0.1", "loss", ["0", "0.1"]),
         ("faults.0.for=1m,2m", "faults_0_for_s", ["60", "120"]),

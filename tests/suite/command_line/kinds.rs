@@ -81,8 +81,8 @@ fn one_sweep_covers_five_topologies_and_each_detects_a_hung_node_after_its_timeo
 fn a_node_that_hangs_neither_votes_nor_leads() {
     for (changes, column, expected) in [
         ("topology=swim --set faults.0.nodes=n0..n11", "undetected", 0.0..0.5),
-        ("topology=leader --set faults.0.nodes=leader", "two_leaders_s", 0.0..0.5),
-        ("topology=leader --set faults.0.nodes=leader", "leaderless_s", 10.0..30.0),
+        ("topology=leader --set faults.0.nodes=leader", "two_leaders_s_per_run", 0.0..0.5),
+        ("topology=leader --set faults.0.nodes=leader", "leaderless_s_per_run", 10.0..30.0),
     ] {
         let output = hbsim(
             CLUSTER,

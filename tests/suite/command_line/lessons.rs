@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::csv_table::CsvTable;
-use crate::program::{self, ProgramOutput, hbsim, hbsim_with_input, scratch, utf8};
+use crate::program::{self, ProgramOutput, hbsim, hbsim_with_input, scratch};
 
 fn run(command: &str) -> ProgramOutput {
     let output = hbsim(&Vec::from_iter(command.split(' ').chain(["--replications=4"])));
@@ -20,14 +20,14 @@ fn csv(command: &str) -> CsvTable {
 fn a_lesson_shows_both_sides_without_any_option() {
     // The last number is the row that has at least twice as much.
     for (lesson, column, higher) in [
-        ("split-brain", "split_brain_s", 0),
-        ("fencing", "conflicting_writes", 1),
+        ("split-brain", "split_brain_s_per_run", 0),
+        ("fencing", "conflicting_writes_per_run", 1),
         ("three-channels", "false_positives", 1),
         ("tcp", "false_positives", 1),
         ("adaptive", "detection_s_mean", 0),
         ("memcache-pool", "false_positives", 1),
         ("peers", "messages_per_s", 1),
-        ("github-2018", "conflicting_writes", 0),
+        ("github-2018", "conflicting_writes_per_run", 0),
     ] {
         let table = csv(&format!("run {lesson}"));
         let values = Vec::from_iter(table.rows().map(|row| row.number(column).expect(column)));
@@ -75,8 +75,8 @@ fn a_command_for_one_scenario_takes_the_first_case_and_says_so() {
 
 #[test]
 fn a_run_fails_if_any_case_misses_a_goal() {
-    for (limit, code) in [(1, 1), (1_000_000, 0)] {
-        let goal = format!("expect=[{{metric='false_downtime_s',below={limit}}}]");
+    for (limit, code) in [(1, 1), (25_000, 0)] {
+        let goal = format!("expect=[{{metric='false_downtime_s_per_run',below={limit}}}]");
         assert_eq!(hbsim(&["run", "split-brain", "--set", &goal]).code, Some(code), "{limit}");
     }
 }
@@ -87,25 +87,21 @@ fn the_csv_of_a_sweep_has_the_main_cause() {
 }
 
 #[test]
-fn the_main_chart_follows_what_was_swept() {
-    let file = scratch("main-chart").join("chart.svg");
-    for (sweep, chart) in [
-        ("gc-pauses --sweep timeout=2s,4s", "trade-off"),
-        ("gc-pauses --sweep interval=500ms,1s", "trade-off"),
-        ("gc-pauses --sweep loss=0,0.1 --sweep timeout=2s,4s", "trade-off"),
-        ("gc-pauses --sweep loss=0,0.1", "false-positives"),
-        ("gc-pauses --sweep nodes=10,20", "false-positives"),
-        ("gc-pauses --nodes 10 --sweep probation=0s,10s", "false-downtime"),
-        ("split-brain --sweep quorum=1,3", "harm"),
-        ("paused-lease-holder --sweep faults.0.for=20s,40s", "harm"),
+fn handwritten_text_replaces_generated_text_unless_all_is_asked_for() {
+    for (command, generated) in [
+        ("run memcache-pool", "live nodes stay marked down"),
+        ("run memcache-pool", "False downtime is the time"),
+        ("run fencing", "two leaders accept writes"),
+        ("run gc-pauses", "digest"),
+        ("run gc-pauses", "How long did detections take?"),
+        ("run 6-split-brain --set=quorum=4", "false downtime"),
     ] {
-        let [main, named] = [vec![], vec!["--chart", chart]].map(|choice| {
-            let start = vec!["sweep", "--replications=4", "--report", utf8(&file)];
-            let output = hbsim(&[start, sweep.split(' ').collect(), choice].concat());
-            assert!(output.stderr.contains("wrote "), "{}", output.stderr);
-            fs::read_to_string(&file).expect("a chart")
+        let [short, all] = ["", " --all"].map(|option| {
+            let output = hbsim(&Vec::from_iter(format!("{command}{option}").split(' ')));
+            Vec::from_iter(output.stdout.split_whitespace()).join(" ")
         });
-        assert!(main == named, "{sweep}");
+        assert!(!short.contains(generated), "{command}: {short}");
+        assert!(all.contains(generated), "{command}: {all}");
     }
 }
 
@@ -258,8 +254,9 @@ fn a_bar_says_none_or_all_only_if_that_is_exact() {
 
     let text = hbsim_in(&folder, line).stdout;
 
-    assert!(text.contains(" 0.0 %") && text.contains(">99.9 %"), "{text}");
-    assert!(fs::read_to_string(folder.join("bars.svg")).expect("a chart").contains("&gt;99.9 %"));
+    assert!(text.contains(" 0 %") && text.contains(" 99.9"), "{text}");
+    let chart = fs::read_to_string(folder.join("bars.svg")).expect("a chart");
+    assert!(chart.contains(">0 %<") && chart.contains(">99.9"));
 }
 
 #[test]

@@ -91,7 +91,7 @@ fn each_design_pays_for_a_lost_region_in_its_own_way() {
         },
     ];
     for Case { faults, changes, detected, false_positives } in cases {
-        let found = numbers(faults, changes, ["detected", "false_positives", "stuck_down"]);
+        let found = numbers(faults, changes, ["detected", "false_positives", "stuck_down_per_run"]);
         assert_eq!(found, [detected, false_positives, 0.0], "{faults} {changes}");
     }
 }

@@ -21,7 +21,8 @@ fn all_formats_contain_the_same_result() {
     assert_eq!(summary.rows().len(), 1);
     let digest = summary.first().text("digest");
     assert_eq!(digest.len(), 32, "{}", csv.stdout);
-    assert!(table.stdout.contains(&format!("\ndigest {digest}\n")), "{}", table.stdout);
+    let details = run_first(&["--all"]).stdout;
+    assert!(details.contains(&format!("\ndigest {digest}\n")), "{details}");
     assert!(json.stdout.contains(&format!("\"digest\": \"{digest}\"")), "{}", json.stdout);
     assert!(
         json.stdout.starts_with("[\n  {\n") && json.stdout.ends_with("\n  }\n]\n"),
@@ -144,15 +145,16 @@ fn the_message_counts_of_all_tables_agree_for_every_topology() {
         let [runs, messages, traffic] =
             ["runs.csv", "messages.csv", "traffic.csv"].map(|name| CsvTable::read(&out, name));
         for column in ["messages_sent", "messages_delivered", "messages_lost"] {
-            assert!(runs.sum(column) > 0.0, "{kind}: {column}");
-            assert_eq!(messages.sum(column), runs.sum(column), "{kind}: {column}");
+            let of_runs = runs.sum(&format!("{column}_per_run"));
+            assert!(of_runs > 0.0, "{kind}: {column}");
+            assert_eq!(messages.sum(column), of_runs, "{kind}: {column}");
         }
         let sent = traffic
             .columns
             .iter()
             .filter(|name| name.ends_with("_sent"))
             .map(|name| traffic.sum(name));
-        assert_eq!(sent.sum::<f64>(), runs.sum("messages_sent"), "{kind}");
+        assert_eq!(sent.sum::<f64>(), runs.sum("messages_sent_per_run"), "{kind}");
     }
 }
 

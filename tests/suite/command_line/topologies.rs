@@ -169,7 +169,7 @@ fn with_a_majority_only_the_side_that_is_cut_off_counts_as_false_positives() {
     assert_eq!(majority.number("false_positives_per_run"), Some(4.0));
     assert_eq!(first.number("detection_s_mean"), first.number("detection_first_s_mean"));
     assert_eq!(majority.number("detection_s_mean"), first.number("detection_majority_s_mean"));
-    for unchanged in ["wrong_opinions", "messages_sent"] {
+    for unchanged in ["wrong_opinions_per_run", "messages_sent_per_run"] {
         assert_eq!(majority.number(unchanged), first.number(unchanged), "{unchanged}");
     }
 }
@@ -217,7 +217,7 @@ fn the_worst_node_to_lose_agrees_with_plain_runs_without_each_role() {
         let mut worst = 0.0_f64;
         for node in roles {
             let dead = format!("faults.1={{kind='crash',nodes='{node}',at='1s'}}");
-            let plain = table(&["run", "-", "--set", &dead]);
+            let plain = table(&["run", "-", "--all-columns", "--set", &dead]);
             worst = worst.max(plain.sum("undetected") / plain.sum("crashes"));
         }
         let compared = table(&["compare", "-", "--topologies", "centralized,pull"]);

@@ -162,8 +162,8 @@ fn the_number_of_a_wrong_opinion_is_its_row_in_the_table() {
 fn a_missed_goal_prints_the_command_that_shows_its_first_case() {
     for (scenario, goal) in [
         ("lossy-network", "metric='false_positives_per_run',below=0.1"),
-        ("split-brain", "metric='false_downtime_s',below='1ms'"),
-        ("isolated-leader", "metric='two_leaders_s',below='1ms'"),
+        ("split-brain", "metric='false_downtime_s_per_run',below='1ms'"),
+        ("isolated-leader", "metric='two_leaders_s_per_run',below='1ms'"),
         ("4-monitor-dies", "metric='undetected',below=1"),
     ] {
         let goal = format!("--set=expect=[{{{goal}}}]");

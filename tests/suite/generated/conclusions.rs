@@ -20,14 +20,14 @@ const TINY_FAULTS: [&str; 4] = [
 /// Even a tiny fault can tip a run over. It is only innocent if these stay about the same.
 const COUNTS: [&str; 9] = [
     "false_positives",
-    "wrong_opinions",
+    "wrong_opinions_per_run",
     "detected",
     "undetected",
-    "undetected_downtime_s",
-    "stuck_down",
-    "repeated_restarts",
+    "undetected_downtime_s_per_run",
+    "stuck_down_per_run",
+    "repeated_restarts_per_run",
     "collapsed_runs",
-    "conflicting_writes",
+    "conflicting_writes_per_run",
 ];
 const ABOUT_THE_SAME: f64 = 0.05;
 /// With a smaller share, or with fewer false positives, the main cause is nearly tied.

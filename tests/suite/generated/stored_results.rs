@@ -64,7 +64,7 @@ fn answers(test: &str, scenario: &str, line: &str, again: &str) -> Option<[Strin
     for (name, text) in FILES.into_iter().chain([("home/lab/s.toml", scenario)]) {
         fs::write(folder.join(name), text).expect("it can be written");
     }
-    let first = hbsim_in(&lab, &format!("{line} --out=out"));
+    let first = hbsim_in(&lab, &format!("{line} --out=out --all"));
     if first.code == Some(2) && first.stdout.is_empty() {
         return None;
     }
@@ -76,7 +76,7 @@ fn answers(test: &str, scenario: &str, line: &str, again: &str) -> Option<[Strin
     let in_comment = stored.lines().next().unwrap_or_default().trim_start_matches("# hbsim ");
     let second = match again {
         "" => hbsim_in(&moved, &format!("{in_comment} --format=csv")),
-        _ => hbsim_in(&moved, again),
+        _ => hbsim_in(&moved, &format!("{again} --all")),
     };
     assert_eq!(second.code, first.code, "{line}: {}", second.stderr);
     Some([first.stdout, second.stdout])

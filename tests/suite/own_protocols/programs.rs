@@ -139,10 +139,13 @@ fn finished_runs_stay_and_only_the_same_version_and_command_continue_them() {
     let other = hbsim_in(&folder, line, "").stderr;
     assert!(other.contains("sh pair.sh second-run count there, sh pair.sh here"), "{other}");
 
-    let resumed = hbsim_in(&folder, line, "second-run count");
+    let resumed = hbsim_in(&folder, &format!("{line} --all"), "second-run count");
     let digest =
-        |text: &str| text.lines().find(|line| line.starts_with("digest")).map(str::to_owned);
-    assert_eq!(digest(&resumed.stdout), digest(&hbsim_in(&folder, "run pair.toml", "").stdout));
+        |text: &str| text.lines().find(|line| line.starts_with("digest")).expect(text).to_owned();
+    assert_eq!(
+        digest(&resumed.stdout),
+        digest(&hbsim_in(&folder, "run pair.toml --all", "").stdout)
+    );
 }
 
 #[test]

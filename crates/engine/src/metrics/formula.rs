@@ -65,8 +65,8 @@ impl MetricFormula {
         matches!(self, Maximum(_) | DetectionTime(_, Statistic::Quantile(1.0)))
     }
 
-    /// Whether the value is a sum over all runs.
-    pub fn is_total(self) -> bool {
+    /// Whether it adds up the runs.
+    pub fn is_sum(self) -> bool {
         matches!(self, Total(_) | RareCount(_) | Sum(_) | Undetected)
     }
 

@@ -6,105 +6,115 @@
 //!        0     5 s
 //! ```
 //!
-//! Bars of the same *group* have the same colour and symbol. A *panel* is one of several small
-//! charts with the same axis. Lengths are in pixels.
-
-use hbsim_base::units::round_with;
+//! Bars of the same *group* have the same colour and symbol. Lengths are in pixels.
 
 use super::canvas::{Anchor, Canvas, Rect, Text};
-use super::frame::{GAP, Panel, ROW_HEIGHT, horizontal_axis, name_below, panels};
+use super::frame::{GAP, ROW_HEIGHT, horizontal_axis, name_below};
 use super::labels::{shorten, widest};
-use super::legend::{self, Sample};
+use super::legend::{Entry, Sample};
 use super::scale::Scale;
 use super::style::{Fill, Group, Stroke};
-use crate::chart::{AxisUnit, ErrorBar, NumberAxis};
+use crate::chart::{ErrorBar, NumberAxis};
 
 /// The distance between two bars, and the thickness of one.
-const BAR_DISTANCE: f64 = 26.0;
+const BAR_DISTANCE: f64 = 24.0;
 const THICKNESS: f64 = 16.0;
+const POINT_RADIUS: f64 = 4.0;
 /// Names that need more of the width stand above their bars.
 const MAX_SHARE_OF_NAMES: f64 = 0.35;
 
-/// Draws the legend and all panels. `None` if the axis can show none of the values.
-pub(super) fn draw(canvas: &mut Canvas, axis: &NumberAxis, bars: &[ErrorBar]) -> Option<()> {
-    let values = bars.iter().map(|bar| bar.value);
-    let ends = bars.iter().flat_map(|bar| [bar.low, bar.high]).flatten();
-    let scale = Scale::of(axis).covering(values.clone())?.with_intervals(ends);
-    let scale = scale.starting_at_zero(values).padded(0.06);
-
+/// The groups, unless the names of the bars tell them, and what the rings mean.
+pub(super) fn legend_entries(bars: &[ErrorBar]) -> Vec<Entry<'_>> {
     let groups = Group::all(bars.iter().map(|bar| bar.group.as_str()));
     let mut entries = Vec::new();
-    // Where each bar has the name of its group, a legend would only repeat them.
     if groups.len() > 1 && bars.iter().any(|bar| !bar.name.contains(&bar.group)) {
         entries.extend(groups.iter().map(|group| (Sample::Line(*group), group.name)));
     }
-    legend::draw(canvas, &entries);
+    entries.extend(bars.iter().filter_map(|bar| Some((Sample::Ring, bar.finding.as_deref()?))));
+    entries
+}
 
-    panels(canvas, bars.iter().map(|bar| bar.panel.as_str()), |canvas, panel, title| {
-        let panel_bars = Vec::from_iter(bars.iter().filter(|bar| bar.panel == title));
-        draw_panel(canvas, panel, scale, &panel_bars, &groups);
-    });
+/// Draws the bars with their names. `None` if the axis can show none of the values.
+pub(super) fn draw(canvas: &mut Canvas, axis: &NumberAxis, bars: &[ErrorBar]) -> Option<()> {
+    let scale = fitted_scale(axis, bars)?;
+    let names_width = widest(bars.iter().map(|bar| &bar.name), Text::PLAIN);
+    if names_width <= MAX_SHARE_OF_NAMES * canvas.width {
+        write_names(canvas, bars, names_width);
+        draw_bars(canvas, scale, bars, names_width + GAP, BAR_DISTANCE);
+    } else {
+        let top = canvas.top;
+        let distance = BAR_DISTANCE + ROW_HEIGHT;
+        draw_bars(canvas, scale, bars, GAP, distance);
+        for (number, bar) in bars.iter().enumerate() {
+            let name = shorten(&bar.name, canvas.width - 2.0 * GAP, Text::LABEL);
+            canvas.text(
+                [GAP, top + number as f64 * distance + BAR_DISTANCE / 2.0],
+                &name,
+                Text::LABEL,
+            );
+        }
+    }
     name_below(canvas, &axis.label);
     Some(())
 }
 
-fn draw_panel(
-    canvas: &mut Canvas,
-    panel: Panel,
-    scale: Scale,
-    bars: &[&ErrorBar],
-    groups: &[Group<'_>],
-) {
-    let Panel { left, right } = panel;
-    let value_texts = Vec::from_iter(bars.iter().map(|bar| value_text(scale, bar.value)));
+/// For a panel that has the names of its bars in a column further left.
+pub(super) fn draw_without_names(canvas: &mut Canvas, axis: &NumberAxis, bars: &[ErrorBar]) {
+    if let Some(scale) = fitted_scale(axis, bars) {
+        draw_bars(canvas, scale, bars, POINT_RADIUS, BAR_DISTANCE);
+    }
+}
 
-    // The names stand to the left of the bars or above them, and the values to their right.
-    let names_width = widest(bars.iter().map(|bar| &bar.name), Text::PLAIN) + GAP;
-    let has_names_above = names_width > MAX_SHARE_OF_NAMES * (right - left);
-    let indent = if has_names_above { GAP } else { names_width };
-    let height_per_bar = if has_names_above { BAR_DISTANCE + ROW_HEIGHT } else { BAR_DISTANCE };
-    let scale = scale.between(left + indent, right - widest(&value_texts, Text::MUTED) - 2.0 * GAP);
+/// Writes the names for the bars that will be drawn next, in a column of this width. Returns its
+/// height.
+pub(super) fn write_names(canvas: &mut Canvas, bars: &[ErrorBar], width: f64) -> f64 {
+    for (number, bar) in bars.iter().enumerate() {
+        let at = [width, canvas.top + (number as f64 + 0.5) * BAR_DISTANCE];
+        canvas.text(at, &shorten(&bar.name, width, Text::PLAIN), Text::PLAIN.at(Anchor::End));
+    }
+    bars.len() as f64 * BAR_DISTANCE
+}
 
-    let top = canvas.advance(bars.len() as f64 * height_per_bar);
-    horizontal_axis(canvas, scale, panel, top);
-    for (number, (bar, value)) in bars.iter().zip(value_texts).enumerate() {
-        let bottom = top + (number + 1) as f64 * height_per_bar;
+fn fitted_scale(axis: &NumberAxis, bars: &[ErrorBar]) -> Option<Scale> {
+    let values = bars.iter().filter_map(|bar| bar.value);
+    let ends = bars.iter().flat_map(|bar| [bar.low, bar.high]).flatten();
+    let scale = Scale::of(axis).covering(values.clone())?.with_intervals(ends);
+    Some(scale.starting_at_zero(values).padded(0.06))
+}
+
+/// Draws the axis and the bars from `left` on, with the values to their right.
+fn draw_bars(canvas: &mut Canvas, scale: Scale, bars: &[ErrorBar], left: f64, distance: f64) {
+    let groups = Group::all(bars.iter().map(|bar| bar.group.as_str()));
+    let values_width = widest(bars.iter().map(|bar| &bar.text), Text::PLAIN);
+    let scale = scale.between(left, canvas.width - values_width - GAP);
+
+    let top = canvas.advance(bars.len() as f64 * distance);
+    horizontal_axis(canvas, scale, top);
+    for (number, bar) in bars.iter().enumerate() {
+        let bottom = top + (number + 1) as f64 * distance;
         let y = bottom - BAR_DISTANCE / 2.0;
-        if has_names_above {
-            let name = shorten(&bar.name, right - left - 2.0 * GAP, Text::LABEL);
-            canvas.text([scale.from, y - ROW_HEIGHT], &name, Text::LABEL);
-        } else {
-            canvas.text([scale.from - GAP, y], &bar.name, Text::PLAIN.at(Anchor::End));
-        }
-        draw_bar(canvas, scale, y, bar, groups[Group::position(groups, &bar.group)]);
-        canvas.text([scale.to + GAP, y], &value, Text::MUTED);
+        draw_bar(canvas, scale, y, bar, groups[Group::position(&groups, &bar.group)]);
+        canvas.text([scale.to + GAP, y], &bar.text, Text::PLAIN);
 
-        let mut tooltip = format!("{}\n{value}", bar.name);
+        let mut tooltip = format!("{}\n{}", bar.name, bar.text);
         if let Some(low) = bar.low
             && let Some(high) = bar.high
         {
             tooltip += &format!("\n95 %: {} to {}", scale.format(low), scale.format(high));
         }
-        canvas.tooltip(Rect { left, top: bottom - height_per_bar, right, bottom }, &tooltip);
+        let row = Rect { left: 0.0, top: bottom - distance, right: canvas.width, bottom };
+        canvas.tooltip(row, &tooltip);
     }
-}
-
-/// Three digits, unless they would make an availability look perfect.
-fn value_text(scale: Scale, value: f64) -> String {
-    let rounded = round_with(value, 3, f64::round_ties_even);
-    if scale.unit == AxisUnit::Share && value < 1.0 && rounded >= 1.0 {
-        return ">99.9 %".to_owned();
-    }
-    scale.format(rounded)
 }
 
 fn draw_bar(canvas: &mut Canvas, scale: Scale, y: f64, bar: &ErrorBar, group: Group<'_>) {
+    let Some(value) = bar.value else { return };
     let at = |value| [scale.pixel(value), y];
     let colour = group.colour;
 
     // A logarithmic axis has no zero at which a bar could start.
     if !scale.logarithmic {
-        let rect = Rect::bar(scale.pixel(0.0), scale.pixel(bar.value), y, THICKNESS);
+        let rect = Rect::bar(scale.pixel(0.0), scale.pixel(value), y, THICKNESS);
         canvas.rect(rect, Fill::faint(colour, 0.4));
     }
     if let Some(low) = bar.low
@@ -112,5 +122,8 @@ fn draw_bar(canvas: &mut Canvas, scale: Scale, y: f64, bar: &ErrorBar, group: Gr
     {
         canvas.line(&[at(low), at(high)], Stroke::solid(colour, 2.2));
     }
-    canvas.symbol(at(bar.value), group.symbol, 4.0, colour);
+    canvas.symbol(at(value), group.symbol, POINT_RADIUS, colour);
+    if bar.finding.is_some() {
+        canvas.ring(at(value), 2.0 * POINT_RADIUS);
+    }
 }

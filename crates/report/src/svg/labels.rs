@@ -70,16 +70,20 @@ const PLACES: [(Point, Anchor); 8] = [
     ([0.0, 16.0], Anchor::Middle),
 ];
 
-/// The room in a panel that is still free for labels.
+/// Another point must be this many pixels farther from a label than its own.
+const CLEARLY_FARTHER: f64 = 4.0;
+
+/// The room in a chart that is still free for labels.
 pub(super) struct FreeSpace {
     pub area: Rect,
-    /// Points and earlier labels.
-    pub occupied: Vec<Rect>,
+    /// All points, with or without a label.
+    pub points: Vec<Point>,
+    pub labels: Vec<Rect>,
 }
 
 impl FreeSpace {
-    /// Writes a label beside a point, where it covers nothing: no symbol, no other label, and none
-    /// of the points along the lines. Returns false if there is no such place.
+    /// Writes a label beside a point. It must be nearer to that point than to any other, and cover
+    /// no label and none of the points along the lines. Returns false if there is no such place.
     pub(super) fn try_place(
         &mut self,
         canvas: &mut Canvas,
@@ -100,17 +104,30 @@ impl FreeSpace {
             let label = Rect::around([middle, y], width, style.size);
 
             let corners = [[label.left, label.top], [label.right, label.bottom]];
-            if corners.iter().all(|corner| contains(self.area, *corner))
-                && !self.occupied.iter().any(|other| overlap(label, *other))
+            let nearest_other = distance_from(label, at) + CLEARLY_FARTHER;
+            let mut others = self.points.iter().filter(|point| **point != at);
+            if others.all(|other| distance_from(label, *other) >= nearest_other)
+                && corners.iter().all(|corner| contains(self.area, *corner))
+                && !self.labels.iter().any(|other| overlap(label, *other))
                 && !line_points.iter().any(|point| contains(label, *point))
             {
-                self.occupied.push(label);
+                self.labels.push(label);
                 canvas.text([x, y], text, style.at(anchor));
                 return true;
             }
         }
         false
     }
+}
+
+pub(super) fn distance(one: Point, other: Point) -> f64 {
+    let across = one[0] - other[0];
+    let down = one[1] - other[1];
+    (across * across + down * down).sqrt()
+}
+
+fn distance_from(rect: Rect, point @ [x, y]: Point) -> f64 {
+    distance(point, [x.clamp(rect.left, rect.right), y.clamp(rect.top, rect.bottom)])
 }
 
 fn contains(rect: Rect, [x, y]: Point) -> bool {

@@ -13,7 +13,7 @@
 use std::ops::Range;
 
 use super::canvas::{Anchor, Canvas, Rect, Text};
-use super::frame::{GAP, Panel, horizontal_axis, name_below};
+use super::frame::{GAP, horizontal_axis, name_below};
 use super::labels::{shorten, widest, width_of};
 use super::legend::Sample;
 use super::scale::{Scale, format_duration};
@@ -140,7 +140,7 @@ pub(super) fn draw(
         let observer_rows = observers_of(lane).len() as f64 * OBSERVER_ROW;
         lane_tops.push(canvas.advance(NODE_ROW + observer_rows + GAP_BELOW_LANE));
     }
-    horizontal_axis(canvas, scale, Panel::whole(canvas), grid_top);
+    horizontal_axis(canvas, scale, grid_top);
 
     let middles = Vec::from_iter(lane_tops.iter().map(|top| top + NODE_ROW / 2.0));
     arrows::draw(canvas, scale, &lanes, &middles);
@@ -191,7 +191,7 @@ fn draw_legend(canvas: &mut Canvas, lanes: &[Lane]) {
         let height = look.height.min(MAX_SAMPLE_HEIGHT);
         entries.push((Sample::Bar { fill: look.fill, width, height }, look.name));
     }
-    legend::draw(canvas, &entries);
+    legend::draw(canvas, "", &entries);
 }
 
 /// Draws the row of a node at the height `y`: its name, heartbeats, faults and expired timeout.

@@ -3,6 +3,8 @@
 use super::canvas::{Canvas, Point, Rect, Text};
 use super::labels::{shorten, width_of};
 use super::style::{Fill, Group, Stroke};
+use super::{curves, error_bars};
+use crate::chart::{Chart, Drawing};
 
 /// More entries would push the chart out of sight. Tooltips still name the others.
 const MAX_ENTRIES: usize = 24;
@@ -42,15 +44,53 @@ impl Sample<'_> {
     }
 }
 
-/// Draws the entries from left to right, in as many rows as they need.
-pub(super) fn draw(canvas: &mut Canvas, entries: &[(Sample<'_>, &str)]) {
+/// A picture of a mark, and what it stands for.
+pub(super) type Entry<'a> = (Sample<'a>, &'a str);
+
+/// Draws the legend of curves and error bars. That of other charts is a part of their drawing.
+pub(super) fn draw_for(canvas: &mut Canvas, chart: &Chart) {
+    let entries = entries_of(&chart.drawing);
+    let has_groups =
+        entries.iter().any(|(sample, _)| matches!(sample, Sample::Line(_) | Sample::Point(_)));
+    draw(canvas, if has_groups { &chart.key } else { "" }, &entries);
+}
+
+/// Each name once, even if several panels have it.
+fn entries_of(drawing: &Drawing) -> Vec<Entry<'_>> {
+    let all = match drawing {
+        Drawing::Curves { curves, .. } => curves::legend_entries(curves),
+        Drawing::ErrorBars { bars, .. } => error_bars::legend_entries(bars),
+        Drawing::Panels { panels } => {
+            panels.iter().flat_map(|panel| entries_of(&panel.drawing)).collect()
+        }
+        _ => Vec::new(),
+    };
+    let mut entries: Vec<Entry<'_>> = Vec::new();
+    for (sample, name) in all {
+        if entries.iter().all(|(_, known)| *known != name) {
+            entries.push((sample, name));
+        }
+    }
+    entries
+}
+
+/// Draws the heading and the entries from left to right, in as many rows as they need.
+pub(super) fn draw(canvas: &mut Canvas, heading: &str, entries: &[Entry<'_>]) {
+    if entries.is_empty() {
+        return;
+    }
     let mut left = 0.0;
-    let mut y = 0.0;
-    for (number, (sample, name)) in entries.iter().take(MAX_ENTRIES).enumerate() {
+    let mut y = canvas.advance(ROW_HEIGHT) + ROW_HEIGHT / 2.0;
+    if !heading.is_empty() {
+        let heading = shorten(&format!("{heading}:"), canvas.width, Text::PLAIN);
+        canvas.text([left, y], &heading, Text::PLAIN);
+        left = width_of(&heading, Text::PLAIN) + ENTRY_DISTANCE;
+    }
+
+    for (sample, name) in entries.iter().take(MAX_ENTRIES) {
         let shown_name = shorten(name, canvas.width - SAMPLE_WIDTH - GAP, Text::PLAIN);
         let width = SAMPLE_WIDTH + GAP + width_of(&shown_name, Text::PLAIN);
-        let starts_row = number == 0 || left + width > canvas.width;
-        if starts_row {
+        if left > 0.0 && left + width > canvas.width {
             left = 0.0;
             y = canvas.advance(ROW_HEIGHT) + ROW_HEIGHT / 2.0;
         }

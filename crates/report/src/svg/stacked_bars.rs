@@ -1,8 +1,8 @@
 //! Stacked bars over periods of time. With one category, that is a histogram.
 
 use super::canvas::{Canvas, Rect, Text};
-use super::frame::{Frame, Panel, name_below};
-use super::legend::{self, Sample};
+use super::frame::{Frame, name_below};
+use super::legend::{self, Entry, Sample};
 use super::scale::Scale;
 use super::style::{Fill, MUTED, Stroke};
 use crate::chart::{NumberAxis, StackedBar, VerticalLine};
@@ -35,17 +35,10 @@ pub(super) fn draw(
         x_scale.with_zero_within(NEAR_ZERO).padded(0.1)
     };
 
-    let mut entries = Vec::new();
-    for (category, name) in categories.iter().enumerate() {
-        let is_named_by_axis = *name == y_axis.label;
-        if !is_named_by_axis && bars.iter().any(|bar| bar.heights[category] > 0.0) {
-            entries.push((Sample::area(Fill::of_category(category, categories)), name.as_str()));
-        }
-    }
-    legend::draw(canvas, &entries);
+    legend::draw(canvas, "", &legend_entries(y_axis, categories, bars));
     canvas.paragraph(&y_axis.label, Text::MUTED);
 
-    let frame = Frame::draw(canvas, Panel::whole(canvas), x_scale, y_scale.padded(0.04), lines);
+    let frame = Frame::draw(canvas, x_scale, y_scale.padded(0.04), lines);
     for bar in bars {
         draw_bar(canvas, &frame, bar, categories);
     }
@@ -56,6 +49,22 @@ pub(super) fn draw(
     frame.draw_lines(canvas, lines);
     name_below(canvas, &x_axis.label);
     Some(())
+}
+
+/// The categories that occur.
+fn legend_entries<'a>(
+    y_axis: &NumberAxis,
+    categories: &'a [String],
+    bars: &[StackedBar],
+) -> Vec<Entry<'a>> {
+    let mut entries = Vec::new();
+    for (category, name) in categories.iter().enumerate() {
+        let is_named_by_axis = *name == y_axis.label;
+        if !is_named_by_axis && bars.iter().any(|bar| bar.heights[category] > 0.0) {
+            entries.push((Sample::area(Fill::of_category(category, categories)), name.as_str()));
+        }
+    }
+    entries
 }
 
 fn draw_bar(canvas: &mut Canvas, frame: &Frame, bar: &StackedBar, categories: &[String]) {

@@ -1,5 +1,5 @@
 use super::canvas::Text;
-use super::labels::width_of;
+use super::labels::{distance, width_of};
 use super::scale::{Scale, format_duration};
 use crate::chart::{
     AxisUnit, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell, Lane,
@@ -48,15 +48,15 @@ fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Ch
         name: name.clone(),
         points: values.iter().map(|value| [*value; 2]).collect(),
         marks: values.iter().map(mark).collect(),
-        panel: if name.ends_with('1') { name.clone() } else { text() },
         ..Curve::default()
     };
     let stacked = |&from: &f64| StackedBar { from, until: from * 2.0, heights: vec![from; count] };
     let bar = |(name, value): (&String, f64)| ErrorBar {
         name: name.clone(),
         group: text() + name,
-        panel: text(),
-        value,
+        value: Some(value),
+        text: "1.28 million".to_owned(),
+        finding: Some(text()),
         low: Some(value / 2.0),
         high: Some(value * 2.0),
     };
@@ -121,9 +121,17 @@ fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Ch
             cells: each().enumerate().map(cell).collect(),
         },
     ];
-    drawings
-        .map(|drawing| Chart { subtitle: text(), ..Chart::new(&text(), text(), text(), drawing) })
-        .into()
+    let chart = |drawing| Chart {
+        subtitle: text(),
+        key: text(),
+        ..Chart::new(&text(), text(), text(), drawing)
+    };
+    let mut charts = Vec::from(drawings.map(chart));
+    // Curves, stacked bars and bars can also be panels.
+    for panel in charts[..3].to_vec() {
+        charts.push(chart(Drawing::Panels { panels: vec![panel; 4] }));
+    }
+    charts
 }
 
 /// A start tag, and the text after it.
@@ -159,8 +167,15 @@ fn assert_nothing_is_cut_off(svg: &str, case: &str) {
     let view = Vec::from_iter(view.map(|number| number.parse::<f64>().expect("a number")));
     let [left, top, width, height] = view[..] else { panic!("{view:?}") };
 
+    let mut shift = 0.0;
     for element in elements(svg) {
         let Element { tag, text } = element;
+        let transform = element.attribute("transform").unwrap_or_default();
+        if let Some(left) = transform.strip_prefix("translate(") {
+            shift = left.trim_end_matches(')').parse().expect("a number");
+        } else if tag == "/g" {
+            shift = 0.0;
+        }
         assert!(!tag.contains("NaN") && !tag.contains("inf"), "{case}: <{tag}>");
         let (Some(x), Some(y), "text") = (element.number("x"), element.number("y"), element.name())
         else {
@@ -169,6 +184,7 @@ fn assert_nothing_is_cut_off(svg: &str, case: &str) {
         let size = element.number("font-size").unwrap_or(Text::PLAIN.size);
         let is_bold = element.attribute("font-weight").is_some();
         let length = width_of(&text.replace("&lt;", "<"), Text { size, is_bold, ..Text::PLAIN });
+        let x = x + shift;
         let start = match element.attribute("text-anchor") {
             Some("middle") => x - length / 2.0,
             Some(_) => x - length,
@@ -201,7 +217,7 @@ fn nothing_is_cut_off_whatever_the_names_the_values_and_the_width() {
 
 #[test]
 fn a_name_cannot_become_markup() {
-    let known = "svg title desc style rect defs pattern path circle text";
+    let known = "svg title desc style rect defs pattern path circle text g";
     for text in HOSTILE {
         for chart in charts(text, &[1.0, 2.0], 3, &NumberAxis::default()) {
             for svg in [chart.to_svg(), chart.to_inline_svg(860.0, text)] {
@@ -224,9 +240,10 @@ fn every_value_has_a_tooltip() {
         let tooltips = chart.to_inline_svg(860.0, "id").matches("<title>").count();
         let expected = match chart.drawing {
             // Each vertical line has one, too.
-            Drawing::Curves { .. } => 6 + 2 * 6,
+            Drawing::Curves { .. } => 6 + 6,
             Drawing::StackedBars { .. } => 2 + 6,
             Drawing::Lanes { .. } => 2 * 6,
+            Drawing::Panels { .. } => continue,
             _ => 6,
         };
         assert_eq!(tooltips, expected, "{:?}", chart.drawing);
@@ -248,6 +265,37 @@ fn one_wide_interval_does_not_flatten_the_curve() {
 
         let heights = Vec::from_iter(elements(&svg).filter_map(|point| point.number("cy")));
         assert!(heights[0] - heights[1] > 100.0, "the points are at {heights:?}");
+    }
+}
+
+#[test]
+fn a_label_is_nearer_to_its_own_point_than_to_any_other() {
+    // Three curves come closer and closer to each other, and the labels count their points.
+    let mut curves = Vec::new();
+    for curve in 0..3 {
+        let marks = Vec::from_iter((0..6).map(|point| Mark {
+            x: f64::from(point) + 0.15 * f64::from(curve),
+            y: f64::from((5 - point) * (1 + curve)),
+            label: format!("#{}", 6 * curve + point),
+            ..Mark::default()
+        }));
+        let points = marks.iter().map(|mark| [mark.x, mark.y]).collect();
+        curves.push(Curve { points, marks, ..Curve::default() });
+    }
+    let [x, y] = [(); 2].map(|()| NumberAxis::default());
+    let drawing = Drawing::Curves { x, y, curves, vertical_lines: Vec::new() };
+    let svg = Chart::new("", "", "", drawing).to_svg();
+
+    let points = Vec::from_iter(
+        elements(&svg).filter_map(|circle| Some([circle.number("cx")?, circle.number("cy")?])),
+    );
+    let labels = Vec::from_iter(elements(&svg).filter(|element| element.text.starts_with('#')));
+    assert!(labels.len() >= 12, "{}", labels.len());
+    for label in labels {
+        let [x, baseline] = ["x", "y"].map(|name| label.number(name).expect("a position"));
+        let anchor = [x, baseline - Text::PLAIN.size / 3.0];
+        let nearest = (0..points.len()).min_by_key(|one| distance(points[*one], anchor) as u32);
+        assert_eq!(label.text, format!("#{}", nearest.expect("a point")));
     }
 }
 

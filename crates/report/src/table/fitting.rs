@@ -1,11 +1,13 @@
-//! Keeps a table in one piece on a screen that is too narrow for it.
+//! Fits a table to a screen that is too narrow for it.
 //!
-//! A table with few rows is turned on its side. Any other loses its least important columns, and
-//! says so. Only columns that the user has asked for continue in a further table below.
+//! A few rows with names, such as the cases of a lesson, are turned on their side. Any other table
+//! loses its confidence intervals first, and then its columns of words, and says so. It never loses
+//! a number. If that is not enough, few rows are turned after all, and many continue in a further
+//! table below.
 
-use super::{Importance, ReportTable, split_interval};
+use super::{NOTE_ON_INTERVALS, ReportTable, split_interval};
 use crate::screen::{FAINT, Screen};
-use crate::text::{length, wrap_text, wrapped};
+use crate::text::{length, sentence_lines, wrap_text};
 
 /// More rows would not fit beside each other.
 const MAX_ROWS_TO_TURN: usize = 6;
@@ -13,71 +15,88 @@ const MAX_ROWS_TO_TURN: usize = 6;
 const MIN_NAME_WIDTH: usize = 16;
 
 impl ReportTable {
-    /// `with_details` asks for all columns.
-    pub(crate) fn to_text(&self, screen: Screen, with_details: bool) -> String {
-        // Without keys, the rows of a second table could not be told apart.
-        let is_indivisible = self.key_columns == 0 && self.rows.len() > 1;
-        if self.width() <= screen.width || is_indivisible {
-            return self.lines(screen);
+    /// The table, and the `note` below it. With `with_details`, nothing is left out.
+    pub(crate) fn to_text(&self, note: &str, screen: Screen, with_details: bool) -> String {
+        let (shown, left_out) = self.fitted_to(screen, with_details);
+        let text = if shown.width() <= screen.width || self.is_indivisible() {
+            shown.lines(screen)
+        } else {
+            in_parts(&shown, screen)
+        };
+
+        let mut note = note.to_owned();
+        if !shown.has_intervals() {
+            note = note.replace(NOTE_ON_INTERVALS, "");
+        }
+        if !left_out.is_empty() {
+            note += &format!(" --all or a wider window shows {}.", left_out.join(" and "));
+        }
+        match note.trim() {
+            "" => text,
+            note => text + "\n" + &screen.paint(FAINT, &sentence_lines(note)),
+        }
+    }
+
+    /// Without keys, the rows of a second table could not be told apart.
+    fn is_indivisible(&self) -> bool {
+        self.key_columns == 0 && self.rows.len() > 1
+    }
+
+    /// The form that suits the screen best, and what it leaves out. It can still be too wide.
+    fn fitted_to(&self, screen: Screen, with_details: bool) -> (ReportTable, Vec<String>) {
+        let mut narrower = self.clone();
+        if self.width() <= screen.width || self.is_indivisible() {
+            return (narrower, Vec::new());
         }
         if self.is_on_side {
-            return in_parts(&with_wrapped_rows(self, screen), screen);
-        }
-        if let Some(text) = on_its_side(self, screen) {
-            return text;
+            return (with_wrapped_rows(self, screen), Vec::new());
         }
 
-        let (shown, left_out) = most_important_that_fit(self, screen);
-        if left_out.is_empty() {
-            return in_parts(self, screen);
+        let left_out =
+            if with_details { Vec::new() } else { leave_out_until_it_fits(&mut narrower, screen) };
+        let has_named_rows = matches!(&self.columns[..self.key_columns], [key] if !key.is_numeric);
+        if (has_named_rows || narrower.width() > screen.width)
+            && let Some(turned) = on_its_side(self, screen)
+        {
+            return (turned, Vec::new());
         }
-        if with_details {
-            let text = with_columns(self, &shown).lines(screen);
-            return text + "\n" + &in_parts(&with_columns(self, &left_out), screen);
-        }
-
-        // A column that can change the conclusion is worth more than its confidence intervals.
-        let mut table = with_columns(self, &shown);
-        let mut names = Vec::new();
-        for position in left_out {
-            let column = &self.columns[position];
-            if column.importance == Importance::High
-                && table.columns.len() == self.key_columns + shown.len()
-                && let wider = with_bare_column(self, &shown, position)
-                && wider.width() <= screen.width
-                && self.rows.iter().any(|row| !split_interval(&row[position]).1.is_empty())
-            {
-                table = wider;
-                names.push(format!("the confidence intervals of {}", column.name));
-            } else {
-                names.push(column.name.clone());
-            }
-        }
-        let text = table.lines(screen);
-        let hint = format!("--all or a wider window also shows: {}.", names.join("; "));
-        text + "\n" + &screen.paint(FAINT, &wrapped(&hint))
+        (narrower, left_out)
     }
 }
 
-fn on_its_side(table: &ReportTable, screen: Screen) -> Option<String> {
+fn on_its_side(table: &ReportTable, screen: Screen) -> Option<ReportTable> {
     if table.rows.len() > MAX_ROWS_TO_TURN || !table.columns.iter().any(|one| one.is_numeric) {
         return None;
     }
     let turned = with_wrapped_rows(&table.transposed(), screen);
-    if turned.width() > screen.width {
-        return None;
+    (turned.width() <= screen.width).then_some(turned)
+}
+
+/// Removes intervals column by column, and then optional columns. Returns what it has removed.
+fn leave_out_until_it_fits(table: &mut ReportTable, screen: Screen) -> Vec<String> {
+    let had_intervals = table.has_intervals();
+    for position in table.key_columns..table.columns.len() {
+        if table.width() > screen.width && table.columns[position].is_numeric {
+            for row in &mut table.rows {
+                row[position] = split_interval(&row[position]).0.to_owned();
+            }
+        }
     }
 
-    let mut notes = String::new();
-    for row in table.rows.iter().filter(|row| !table.note_of(row).is_empty()) {
-        let keys = table.columns[..table.key_columns].iter().zip(row);
-        let keys =
-            Vec::from_iter(keys.map(|(key, value)| format!(" {} \"{}\"", key.name, value.trim())));
-        let on = if keys.is_empty() { "" } else { " on" };
-        notes += &wrapped(&format!("Note{on}{}: {}.", keys.join(","), table.note_of(row)));
+    let mut left_out = Vec::new();
+    if had_intervals {
+        let which = if table.has_intervals() { "the other" } else { "the" };
+        left_out.push(format!("{which} confidence intervals"));
     }
-    let gap = if notes.is_empty() { "" } else { "\n" };
-    Some(turned.lines(screen) + gap + &notes)
+    while table.width() > screen.width
+        && let Some(position) = table.columns.iter().position(|column| column.is_optional)
+    {
+        left_out.push(format!("the {}", table.columns.remove(position).name));
+        for row in &mut table.rows {
+            row.remove(position);
+        }
+    }
+    left_out
 }
 
 /// If a table on its side is too wide, confidence intervals move below their values, and long names
@@ -112,47 +131,22 @@ fn with_wrapped_rows(table: &ReportTable, screen: Screen) -> ReportTable {
     fitting.unwrap_or_else(|| wrap(longest))
 }
 
-/// The positions of the columns to show besides the keys, and those of the others. Of equally
-/// important columns, the earlier one wins.
-fn most_important_that_fit(table: &ReportTable, screen: Screen) -> (Vec<usize>, Vec<usize>) {
-    let importance = |position: &usize| table.columns[*position].importance;
-    let mut shown = Vec::from_iter(table.key_columns..table.columns.len());
-    let mut left_out = Vec::new();
-    while with_columns(table, &shown).width() > screen.width
-        && let Some(least) = shown.iter().copied().rev().min_by_key(importance)
-        && importance(&least) < Importance::Essential
-    {
-        shown.retain(|position| *position != least);
-        left_out.push(least);
-    }
-    left_out.sort_unstable();
-    (shown, left_out)
-}
-
-/// The columns that are `shown`, and one more without its confidence intervals.
-fn with_bare_column(table: &ReportTable, shown: &[usize], added: usize) -> ReportTable {
-    let mut table = table.clone();
-    for row in &mut table.rows {
-        row[added] = split_interval(&row[added]).0.to_owned();
-    }
-    let mut positions = [shown, &[added]].concat();
-    positions.sort_unstable();
-    with_columns(&table, &positions)
-}
-
 /// As many tables as are needed, each with the keys. The first has the notes.
 fn in_parts(table: &ReportTable, screen: Screen) -> String {
     /// Detection time, false positives and messages belong together, even in too long a line.
-    const FEWEST_TO_DIVIDE: usize = 4;
+    const RESULTS: usize = 3;
 
     let (notes, values): (Vec<usize>, Vec<usize>) = (table.key_columns..table.columns.len())
         .partition(|position| table.columns[*position].has_notes);
+    // Long keys would otherwise leave room for only one column in each part.
+    let has_long_keys = with_columns(table, &[]).width() > screen.width / 2;
+    let fewest_columns = if has_long_keys || values.len() <= RESULTS { RESULTS } else { 1 };
+
     let mut parts = vec![Vec::new()];
     for &position in &values {
         let part = parts.last_mut().expect("there is a part");
         part.push(position);
-        let can_divide = part.len() > 1 && values.len() >= FEWEST_TO_DIVIDE;
-        if can_divide && with_columns(table, part).width() > screen.width {
+        if part.len() > fewest_columns && with_columns(table, part).width() > screen.width {
             part.pop();
             parts.push(vec![position]);
         }

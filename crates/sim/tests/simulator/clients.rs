@@ -29,27 +29,27 @@ fn an_elected_leader_needs_a_majority_for_its_writes() {
         (
             "raft-paper",
             &[WRITES, "faults=[]", "warmup=0s", "duration=20s"],
-            &[("failed_requests", 0.0)],
+            &[("failed_requests_per_run", 0.0)],
         ),
         (
             "raft-paper",
             &[WRITES, "faults=[{kind='crash',nodes='n1..n4',at='10s'}]"],
-            &[("failed_requests", 1100.0)],
+            &[("failed_requests_per_run", 1100.0)],
         ),
         (
             "raft-paper",
             &[WRITES, "faults=[{kind='pause',nodes='n1..n3',at='10s',for='1m'}]"],
-            &[("failed_requests", 597.0)],
+            &[("failed_requests_per_run", 597.0)],
         ),
         (
             "raft-paper",
             &[LOCAL, ISOLATED],
-            &[("failed_requests", 300.0), ("conflicting_writes", 0.0)],
+            &[("failed_requests_per_run", 300.0), ("conflicting_writes_per_run", 0.0)],
         ),
         (
             "raft-paper",
             &[LOCAL, ISOLATED, "clients.async_replication=true"],
-            &[("conflicting_writes", 300.0)],
+            &[("conflicting_writes_per_run", 300.0)],
         ),
     ]);
 }
@@ -68,25 +68,25 @@ fn broken_links_only_matter_where_they_cost_the_leader_its_majority() {
         (
             "raft-paper",
             &[THREE[0], THREE[1], THREE[2], LINK, PRE_VOTE, "topology.check_quorum=true"],
-            &[("failed_requests", 0.0), ("false_positives", 1.0)],
+            &[("failed_requests_per_run", 0.0), ("false_positives", 1.0)],
         ),
         // Clients reach every node, but no node reaches another.
         (
             "raft-paper",
             &[THREE[0], THREE[1], THREE[2], ALL_LINKS, PRE_VOTE],
-            &[("failed_requests", 300.0)],
+            &[("failed_requests_per_run", 300.0)],
         ),
         // A link that loses every packet is broken, too.
         (
             "raft-paper",
             &[THREE[0], THREE[1], THREE[2], ALL_LOST, PRE_VOTE],
-            &[("failed_requests", 300.0)],
+            &[("failed_requests_per_run", 300.0)],
         ),
         // A monitor that cannot reach a node keeps no client from it.
         (
             "circuit-breaker",
             &[NO_BREAKER, "faults=[{kind='partition',groups=['m0','n0'],at='10s',for='1m'}]"],
-            &[("failed_requests", 0.0)],
+            &[("failed_requests_per_run", 0.0)],
         ),
     ]);
 }
@@ -141,7 +141,7 @@ fn requests_suffer_the_loss_and_the_delay_of_a_degraded_node() {
 #[test]
 fn a_write_conflicts_if_it_reaches_the_old_leader() {
     let intact = ["clients.timeout=300ms", "faults.0.for=1h"];
-    compare(&[("github-2018", &intact, &[("conflicting_writes", 24_000.0)])]);
+    compare(&[("github-2018", &intact, &[("conflicting_writes_per_run", 24_000.0)])]);
 
     for (degradation, conflicts) in [
         // Every write times out, but is executed.
@@ -154,7 +154,7 @@ fn a_write_conflicts_if_it_reaches_the_old_leader() {
     ] {
         let fault = format!("faults.1={{kind='degrade',nodes='n0',at='1m',{degradation}}}");
         let changes = [&intact[..], &[fault.as_str()]].concat();
-        compare(&[("github-2018", &changes, &[("conflicting_writes", conflicts)])]);
+        compare(&[("github-2018", &changes, &[("conflicting_writes_per_run", conflicts)])]);
     }
 }
 
@@ -173,7 +173,10 @@ fn an_open_breaker_is_no_false_positive() {
             "clients.breaker.open_for=60s",
             "faults=[{kind='pause',nodes='all',at='1m',for='5s'}]",
         ],
-        &[("failed_requests_pause", 6210.0), ("failed_requests_false_positive", 0.0)],
+        &[
+            ("failed_requests_pause_per_run", 6210.0),
+            ("failed_requests_false_positive_per_run", 0.0),
+        ],
     )]);
 }
 
@@ -187,8 +190,8 @@ fn only_a_deep_check_finds_a_hung_node_and_that_is_no_false_positive() {
             &[],
             &[
                 ("detected", 0.0),
-                ("failed_requests_crash", 20.0 * 240.0),
-                ("unfinished_failovers", 1.0),
+                ("failed_requests_crash_per_run", 20.0 * 240.0),
+                ("unfinished_failovers_per_run", 1.0),
                 ("availability", 0.84),
             ],
         ),
@@ -198,8 +201,8 @@ fn only_a_deep_check_finds_a_hung_node_and_that_is_no_false_positive() {
             &[
                 ("detection_s_mean", 6.0),
                 ("false_positives", 0.0),
-                ("wrong_opinions", 0.0),
-                ("failed_requests", 120.0),
+                ("wrong_opinions_per_run", 0.0),
+                ("failed_requests_per_run", 120.0),
             ],
         ),
         (
@@ -211,18 +214,22 @@ fn only_a_deep_check_finds_a_hung_node_and_that_is_no_false_positive() {
         (
             "hung-node",
             &[DEEP, "faults=[{kind='pause',scope='application',nodes='n0',at='1m',for='1m'}]"],
-            &[("false_positives", 1.0), ("failed_requests_pause", 120.0)],
+            &[("false_positives", 1.0), ("failed_requests_pause_per_run", 120.0)],
         ),
         // Requests of the last second get their reply in time.
         (
             "hung-node",
             &["faults.0.for=10s"],
-            &[("unnoticed", 1.0), ("failed_requests", 20.0 * 9.0), ("failover_s_mean", 10.0)],
+            &[
+                ("unnoticed", 1.0),
+                ("failed_requests_per_run", 20.0 * 9.0),
+                ("failover_s_mean", 10.0),
+            ],
         ),
         (
             "hung-node",
             &[DEEP, "clients.learn_after=3s", "actions.remove.after=1s"],
-            &[("failover_s_mean", 10.0), ("failed_requests", 200.0)],
+            &[("failover_s_mean", 10.0), ("failed_requests_per_run", 200.0)],
         ),
     ]);
 }
@@ -239,9 +246,9 @@ fn a_restart_takes_time_and_can_become_a_loop() {
             "restart-loop",
             &[],
             &[
-                ("restarts", 18.0),
-                ("repeated_restarts", 17.0),
-                ("failed_requests", 20.0 * 545.0),
+                ("restarts_per_run", 18.0),
+                ("repeated_restarts_per_run", 17.0),
+                ("failed_requests_per_run", 20.0 * 545.0),
                 ("crashes", 1.0),
             ],
         ),
@@ -249,32 +256,39 @@ fn a_restart_takes_time_and_can_become_a_loop() {
             "restart-loop",
             &[PATIENT],
             &[
-                ("restarts", 1.0),
-                ("restart_downtime_s", 40.0),
+                ("restarts_per_run", 1.0),
+                ("restart_downtime_s_per_run", 40.0),
                 ("failover_s_mean", 66.0),
-                ("failed_requests_crash", 20.0 * 66.0),
+                ("failed_requests_crash_per_run", 20.0 * 66.0),
             ],
         ),
         ("restart-loop", &[PATIENT, "actions.restart.after=10s"], &[("failover_s_mean", 76.0)]),
         (
             "restart-loop",
             &[PATIENT, CRASH],
-            &[("restarts", 1.0), ("unnecessary_restarts", 0.0), ("failover_s_mean", 66.0)],
+            &[
+                ("restarts_per_run", 1.0),
+                ("unnecessary_restarts_per_run", 0.0),
+                ("failover_s_mean", 66.0),
+            ],
         ),
         (
             "restart-loop",
             &[PATIENT, PAUSE],
             &[
                 ("crashes", 0.0),
-                ("unnecessary_restarts", 1.0),
-                ("failed_requests_pause", 20.0 * 26.0),
-                ("failed_requests_false_positive", 20.0 * 40.0),
+                ("unnecessary_restarts_per_run", 1.0),
+                ("failed_requests_pause_per_run", 20.0 * 26.0),
+                ("failed_requests_false_positive_per_run", 20.0 * 40.0),
             ],
         ),
         (
             "restart-loop",
             &[PATIENT, PAUSE, "actions.remove.after=0s"],
-            &[("failed_requests_false_positive", 0.0), ("failed_requests", 20.0 * 26.0)],
+            &[
+                ("failed_requests_false_positive_per_run", 0.0),
+                ("failed_requests_per_run", 20.0 * 26.0),
+            ],
         ),
     ]);
 }
@@ -290,53 +304,56 @@ fn a_breaker_and_retries_hide_a_crash_and_removed_nodes_lack_capacity() {
         (
             "circuit-breaker",
             &[],
-            &[("failover_s_mean", 1.2), ("failed_requests", 30.0 + 24.8 / 31.0)],
+            &[("failover_s_mean", 1.2), ("failed_requests_per_run", 30.0 + 24.8 / 31.0)],
         ),
         (
             "circuit-breaker",
             &[REFUSED],
-            &[("failover_s_mean", 0.2), ("failed_requests", 5.0 + 24.8 / 30.0)],
+            &[("failover_s_mean", 0.2), ("failed_requests_per_run", 5.0 + 24.8 / 30.0)],
         ),
         ("circuit-breaker", &["clients.rate=1/s"], &[("failover_s_mean", 21.0)]),
         (
             "circuit-breaker",
             &[NO_BREAKER],
-            &[("failover_s_mean", 26.0), ("failed_requests", 650.0)],
+            &[("failover_s_mean", 26.0), ("failed_requests_per_run", 650.0)],
         ),
         (
             "circuit-breaker",
             &["clients.retries=1"],
-            &[("failed_requests", 0.0), ("retried_requests", 30.8)],
+            &[("failed_requests_per_run", 0.0), ("retried_requests_per_run", 30.8)],
         ),
         (
             "circuit-breaker",
             &[NO_BREAKER, REFUSED, "clients.retries=1"],
-            &[("failover_s_mean", 0.0), ("retried_requests", 625.0)],
+            &[("failover_s_mean", 0.0), ("retried_requests_per_run", 625.0)],
         ),
         // Both attempts fail with the probability 2/4 × 1/3, for 120 s.
         (
             "circuit-breaker",
             &[NO_BREAKER, TWO, NEVER_DETECTED, "clients.retries=1"],
-            &[("failed_requests", 2000.0), ("retried_requests", 4000.0)],
+            &[("failed_requests_per_run", 2000.0), ("retried_requests_per_run", 4000.0)],
         ),
         // Three nodes serve 90 of the 100 requests/s, from the verdict to the end.
         (
             "circuit-breaker",
             &[NO_BREAKER, "clients.capacity=30/s"],
-            &[("failed_requests_crash", 650.0), ("failed_requests_overload", 10.0 * 94.0)],
+            &[
+                ("failed_requests_crash_per_run", 650.0),
+                ("failed_requests_overload_per_run", 10.0 * 94.0),
+            ],
         ),
         // The breaker opens at 61.2 s, tries at 92.2 s, and closes at 123.2 s.
         (
             "circuit-breaker",
             &[NEVER_DETECTED, "faults.0.for=40s", "clients.capacity=30/s"],
-            &[("failed_requests_overload", 10.0 * 62.0)],
+            &[("failed_requests_overload_per_run", 10.0 * 62.0)],
         ),
         // A monitor that is cut off takes all nodes out of service, each after 26 s. The last one
         // goes after 29 s, and the first one is back 2 s after the outage.
         (
             "circuit-breaker",
             &[NO_BREAKER, "faults=[{kind='partition',isolate='m0',at='1m',for='100s'}]"],
-            &[("failed_requests_false_positive", 100.0 * 73.0)],
+            &[("failed_requests_false_positive_per_run", 100.0 * 73.0)],
         ),
     ]);
 }
@@ -353,8 +370,8 @@ fn a_pause_or_a_slow_clock_defeats_a_lease_and_fencing_tokens_repair_that() {
             "paused-lease-holder",
             &[],
             &[
-                ("conflicting_writes", 950.0),
-                ("two_leaders_s", 20.5),
+                ("conflicting_writes_per_run", 950.0),
+                ("two_leaders_s_per_run", 20.5),
                 ("failover_s_mean", 9.5),
                 ("false_positives", 1.0),
             ],
@@ -362,60 +379,64 @@ fn a_pause_or_a_slow_clock_defeats_a_lease_and_fencing_tokens_repair_that() {
         (
             "paused-lease-holder",
             &[TOKENS],
-            &[("conflicting_writes", 0.0), ("rejected_writes", 950.0)],
+            &[("conflicting_writes_per_run", 0.0), ("rejected_writes_per_run", 950.0)],
         ),
         (
             "paused-lease-holder",
             &["clients.learn_after=2s"],
-            &[("conflicting_writes", 1150.0), ("failed_requests", 1150.0)],
+            &[("conflicting_writes_per_run", 1150.0), ("failed_requests_per_run", 1150.0)],
         ),
         (
             "paused-lease-holder",
             &["faults.0.for=4s"],
-            &[("conflicting_writes", 0.0), ("failed_requests_pause", 300.0), ("failovers", 0.0)],
+            &[
+                ("conflicting_writes_per_run", 0.0),
+                ("failed_requests_pause_per_run", 300.0),
+                ("failovers_per_run", 0.0),
+            ],
         ),
         (
             "paused-lease-holder",
             &[CUT_OFF_LEADER, LOCAL],
             &[
-                ("conflicting_writes", 0.0),
-                ("two_leaders_s", 0.0),
-                ("leaderless_s", 4.0),
+                ("conflicting_writes_per_run", 0.0),
+                ("two_leaders_s_per_run", 0.0),
+                ("leaderless_s_per_run", 4.0),
                 ("false_positives", 1.0),
             ],
         ),
         (
             "paused-lease-holder",
             &[CUT_OFF_LEADER, LOCAL, "clients.async_replication=true"],
-            &[("conflicting_writes", 550.0)],
+            &[("conflicting_writes_per_run", 550.0)],
         ),
         (
             "paused-lease-holder",
             &[CUT_OFF_LEADER, "clients.retries=3"],
-            &[("failed_requests", 650.0), ("retried_requests", 300.0)],
+            &[("failed_requests_per_run", 650.0), ("retried_requests_per_run", 300.0)],
         ),
         // At a quarter of the speed, the lease expires after 10 − 2 s, and the leader stops after
         // 2 + 20 s.
-        ("paused-lease-holder", &[SLOW_CLOCK, LOCAL], &[("conflicting_writes", 1400.0)]),
+        ("paused-lease-holder", &[SLOW_CLOCK, LOCAL], &[("conflicting_writes_per_run", 1400.0)]),
         (
             "paused-lease-holder",
             &[SLOW_CLOCK, LOCAL, TOKENS],
-            &[("conflicting_writes", 0.0), ("rejected_writes", 1400.0)],
+            &[("conflicting_writes_per_run", 0.0), ("rejected_writes_per_run", 1400.0)],
         ),
         // A store that restarts keeps the leader. After a long crash, the holder has given up,
         // and gets its lease back with its next heartbeat.
         (
             "paused-lease-holder",
             &["faults=[{kind='crash',nodes='m0',at='1m',for='2s'}]"],
-            &[("elections", 0.0), ("failed_requests", 0.0)],
+            &[("elections_per_run", 0.0), ("failed_requests_per_run", 0.0)],
         ),
         (
             "paused-lease-holder",
             &["faults=[{kind='crash',nodes='m0',at='1m',for='20s'}]"],
             &[
-                ("elections", 1.0),
-                ("two_leaders_s", 0.0),
-                ("failed_requests_false_positive", 100.0 * (20.5 - 5.5)),
+                ("elections_per_run", 1.0),
+                ("two_leaders_s_per_run", 0.0),
+                ("failed_requests_false_positive_per_run", 100.0 * (20.5 - 5.5)),
             ],
         ),
     ]);
@@ -430,37 +451,49 @@ fn with_fencing_conflicting_writes_go_from_some_to_none() {
             "fencing",
             &[],
             &[
-                ("conflicting_writes", 0.0),
+                ("conflicting_writes_per_run", 0.0),
                 ("failover_s_mean", 7.5),
-                ("failed_requests", 50.0 * (7.5 + 53.5)),
+                ("failed_requests_per_run", 50.0 * (7.5 + 53.5)),
             ],
         ),
         (
             "fencing",
             &[NO_FENCE],
             &[
-                ("conflicting_writes", 50.0 * 55.0),
+                ("conflicting_writes_per_run", 50.0 * 55.0),
                 ("failover_s_mean", 5.5),
-                ("failed_requests", 50.0 * 5.5),
+                ("failed_requests_per_run", 50.0 * 5.5),
             ],
         ),
         (
             "fencing",
             &[NO_FENCE, "clients.fencing_tokens=true"],
-            &[("conflicting_writes", 0.0), ("rejected_writes", 50.0 * 55.0)],
+            &[("conflicting_writes_per_run", 0.0), ("rejected_writes_per_run", 50.0 * 55.0)],
         ),
         (
             "fencing",
             &[NO_FENCE, "actions.fail_over.demote_after=10s"],
-            &[("conflicting_writes", 50.0 * 65.0)],
+            &[("conflicting_writes_per_run", 50.0 * 65.0)],
         ),
-        ("fencing", &[NO_FENCE, "actions.fail_over.stop_after=3s"], &[("conflicting_writes", 0.0)]),
+        (
+            "fencing",
+            &[NO_FENCE, "actions.fail_over.stop_after=3s"],
+            &[("conflicting_writes_per_run", 0.0)],
+        ),
         // No fence brings back what was not replicated.
-        ("fencing", &["clients.async_replication=true"], &[("conflicting_writes", 50.0 * 6.5)]),
+        (
+            "fencing",
+            &["clients.async_replication=true"],
+            &[("conflicting_writes_per_run", 50.0 * 6.5)],
+        ),
         (
             "fencing",
             &["actions.fence.takes=20s"],
-            &[("restarts", 1.0), ("restart_downtime_s", 20.0), ("conflicting_writes", 0.0)],
+            &[
+                ("restarts_per_run", 1.0),
+                ("restart_downtime_s_per_run", 20.0),
+                ("conflicting_writes_per_run", 0.0),
+            ],
         ),
     ]);
 }
@@ -571,7 +604,7 @@ fn clients_stay_with_what_works() {
         (
             "circuit-breaker",
             &["faults.0.nodes=all"],
-            &[("failovers", 0.0), ("unfinished_failovers", 4.0)],
+            &[("failovers_per_run", 0.0), ("unfinished_failovers_per_run", 4.0)],
         ),
         // The verdict is withdrawn before the standby is promoted. The fence still comes, 2 s after
         // it.
@@ -579,9 +612,9 @@ fn clients_stay_with_what_works() {
             "fencing",
             &["faults=[{kind='pause',nodes='n0',at='1m',for='5.5s'}]"],
             &[
-                ("failed_requests_pause", 450.0),
-                ("failed_requests_false_positive", 100.0),
-                ("conflicting_writes", 0.0),
+                ("failed_requests_pause_per_run", 450.0),
+                ("failed_requests_false_positive_per_run", 100.0),
+                ("conflicting_writes_per_run", 0.0),
             ],
         ),
         (
@@ -590,29 +623,29 @@ fn clients_stay_with_what_works() {
                 "actions={fail_over={after='3s'}}",
                 "faults.0={kind='partition',isolate='m0',at='1m',for='6s'}",
             ],
-            &[("conflicting_writes", 0.0), ("failed_requests", 0.0)],
+            &[("conflicting_writes_per_run", 0.0), ("failed_requests_per_run", 0.0)],
         ),
         (
             "fencing",
             &[LATE_PROMOTION, "faults=[{kind='crash',nodes='n0',at='1m'}]"],
-            &[("conflicting_writes", 0.0), ("failover_s_mean", 16.5)],
+            &[("conflicting_writes_per_run", 0.0), ("failover_s_mean", 16.5)],
         ),
         // The clients are on the side of the only member. They wait from its fence to the promotion.
         (
             "fencing",
             &["faults.0={kind='partition',groups=['m0','n0'],at='1m',for='1m'}"],
-            &[("failed_requests", 100.0)],
+            &[("failed_requests_per_run", 100.0)],
         ),
         (
             "fencing",
             &["faults.0={kind='partition',isolate='n0',at='1m',for='1m'}"],
-            &[("failed_requests", 3050.0)],
+            &[("failed_requests_per_run", 3050.0)],
         ),
         // Several requests for the lease are on their way at once.
         (
             "paused-lease-holder",
             &["faults=[]", SLOW_NETWORK],
-            &[("leaderless_s", 0.0), ("elections", 0.0)],
+            &[("leaderless_s_per_run", 0.0), ("elections_per_run", 0.0)],
         ),
         // The store forgets the lease while its holder is cut off.
         (
@@ -621,18 +654,18 @@ fn clients_stay_with_what_works() {
                 "topology.demotion_takes=3s",
                 "faults=[{kind='crash',nodes='m0',at='1m',for='0.2s'},{kind='partition',isolate='leader',at='59s',for='40s'}]",
             ],
-            &[("two_leaders_s", 0.0), ("elections", 1.0)],
+            &[("two_leaders_s_per_run", 0.0), ("elections_per_run", 1.0)],
         ),
         (
             "kubernetes-leader-election",
             &["cluster.nodes=1", "faults=[{kind='crash',nodes='n0',at='3m',for='5s'}]"],
-            &[("failovers", 1.0), ("unfinished_failovers", 0.0)],
+            &[("failovers_per_run", 1.0), ("unfinished_failovers_per_run", 0.0)],
         ),
         // The node runs for a second between its restarts. The hang is still their reason.
         (
             "restart-loop",
             &["actions.restart.again_after=41s"],
-            &[("failed_requests_false_positive", 0.0)],
+            &[("failed_requests_false_positive_per_run", 0.0)],
         ),
     ]);
 }

@@ -48,7 +48,7 @@ fn clocks_that_run_five_times_as_fast_shorten_all_waits() {
                 "topology={kind='lease',poll_every=['1s','1s']}",
                 "faults.1={kind='crash',nodes='n0',at='1m',for='0.1s'}",
             ],
-            "leaderless_s",
+            "leaderless_s_per_run",
             0.7..=1.1,
         ),
     ]);
@@ -77,8 +77,8 @@ fn a_timer_follows_each_change_of_its_clock() {
     check_small_cluster(&[
         (&[PERIODIC, LOSES_2_MS], "false_positives", 0.0..=0.0),
         (&[DELAYED, LOSES_2_MS], "false_positives", 0.0..=0.0),
-        (&[PERIODIC, LOSES_4_S], "false_downtime_s", 2.04..=2.06),
-        (&[DELAYED, LOSES_4_S], "false_downtime_s", 2.04..=2.06),
+        (&[PERIODIC, LOSES_4_S], "false_downtime_s_per_run", 2.04..=2.06),
+        (&[DELAYED, LOSES_4_S], "false_downtime_s_per_run", 2.04..=2.06),
     ]);
 }
 

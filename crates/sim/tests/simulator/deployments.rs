@@ -165,15 +165,15 @@ fn a_failure_near_a_leave_counts_and_leads_to_a_restart() {
 #[test]
 fn a_rolling_restart_costs_the_requests_until_clients_know_of_each_stop() {
     const SHALLOW: &str = "cluster.heartbeats_by=process";
-    const OF_LEAVES: &str = "failed_requests_deployment";
+    const OF_LEAVES: &str = "failed_requests_deployment_per_run";
     compare(&[
         (
             "rolling-restart",
             &[],
             &[
                 (OF_LEAVES, 0.0),
-                ("failed_requests", 500.0),
-                ("leaves", 5.0),
+                ("failed_requests_per_run", 500.0),
+                ("leaves_per_run", 5.0),
                 ("crashes", 5.0),
                 ("false_positives", 0.0),
             ],
@@ -196,7 +196,7 @@ fn a_rolling_restart_costs_the_requests_until_clients_know_of_each_stop() {
         (
             "hung-node",
             &["faults=[{kind='join',nodes='n4',at='2m'}]", "clients.capacity=20/s"],
-            &[("failed_requests_overload", 20.0 * 121.0), ("joins", 1.0)],
+            &[("failed_requests_overload_per_run", 20.0 * 121.0), ("joins_per_run", 1.0)],
         ),
     ]);
 }
@@ -212,13 +212,21 @@ fn a_node_that_starts_too_slowly_for_its_check_is_killed_again_unless_the_check_
         (
             "restart-loop",
             &["actions.restart.again_after=1m", "verdict.initial_delay=30s"],
-            &[("restarts", 1.0)],
+            &[("restarts_per_run", 1.0)],
         ),
-        ("restart-loop", &[ONCE, SLOW], &[("restarts", 17.8), ("unfinished_failovers", 1.0)]),
+        (
+            "restart-loop",
+            &[ONCE, SLOW],
+            &[("restarts_per_run", 17.8), ("unfinished_failovers_per_run", 1.0)],
+        ),
         (
             "restart-loop",
             &[ONCE, SLOW, "verdict.initial_delay=30s"],
-            &[("restarts", 1.0), ("failover_s_mean", 26.0 + 1.0 + 40.0), ("false_positives", 0.0)],
+            &[
+                ("restarts_per_run", 1.0),
+                ("failover_s_mean", 26.0 + 1.0 + 40.0),
+                ("false_positives", 0.0),
+            ],
         ),
     ]);
 }

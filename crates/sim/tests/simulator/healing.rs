@@ -12,7 +12,7 @@ fn a_new_coordinator_reports_a_live_node_without_waiting_for_a_dead_one() {
                  {kind='crash',nodes='c-0-0',at='80s',for='2s'},\
                  {kind='crash',nodes='n1',at='1s'}]",
         ],
-        "false_downtime_s",
+        "false_downtime_s_per_run",
         1.0..=4.0,
     )]);
 }
@@ -28,7 +28,7 @@ fn a_node_that_restarts_in_its_probation_finds_the_active_monitor() {
                  {kind='crash',nodes='n0',at='25s',for='2s'},\
                  {kind='partition',isolate='n0',at='26s',for='2s'}]",
         ],
-        "false_downtime_s",
+        "false_downtime_s_per_run",
         10.0..=20.0,
     )]);
 }
@@ -43,7 +43,7 @@ fn a_lost_withdrawal_of_a_vote_is_repeated() {
                  {kind='degrade',links={from='n0',to='m0'},at='5s',loss=1},\
                  {kind='pause',nodes='n0',at='10s',for='10s'}]",
         ],
-        "false_downtime_s",
+        "false_downtime_s_per_run",
         8.0..=13.0,
     )]);
 }
@@ -73,7 +73,7 @@ fn gossip_takes_back_a_node_whose_counter_was_ahead_when_it_left() {
             "detector.timeout=10s",
             "faults=[{kind='leave',nodes='n0',at='200s',for='10s'}]",
         ],
-        "wrong_opinions",
+        "wrong_opinions_per_run",
         0.0..=0.0,
     )]);
 }

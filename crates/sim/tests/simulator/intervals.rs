@@ -46,7 +46,7 @@ fn scenario(topology: &str, world: &str) -> Scenario {
 fn coverage(records: &[RunRecord], metric: Metric, runs: usize) -> f64 {
     let value = Estimates::of(records).value(metric).expect("it has this metric");
     let experiments = records.len() as f64 / runs as f64;
-    let truth = if metric.formula().is_total() { value / experiments } else { value };
+    let truth = if metric.is_total() { value / experiments } else { value };
 
     if truth == 0.0 {
         // An observer that resumes can withdraw its verdicts at once, so there is no downtime.

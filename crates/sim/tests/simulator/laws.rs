@@ -40,9 +40,13 @@ fn five_nodes(faults: &str, changes: &[&str]) -> Estimates {
     Estimates::of(&all_runs(&read_with(&text, project().into(), changes)))
 }
 
+/// A sum is that of all runs.
 #[track_caller]
 fn assert_within(results: &Estimates, metric: Metric, expected: RangeInclusive<f64>) {
-    let value = results.value(metric).expect("the metric has a value");
+    let mut value = results.value(metric).expect("the metric has a value");
+    if metric.formula().is_sum() {
+        value = results.total(metric);
+    }
     assert!(expected.contains(&value), "{} is {value}, not in {expected:?}", metric.name());
 }
 

@@ -31,7 +31,7 @@ fn a_heartbeat_is_one_success_on_any_number_of_channels() {
     let scenario = "verdict.successes = 3
         faults = [{ kind = 'partition', isolate = 'n0', at = '10.5s', for = '10s' }]";
     for network in ["network={}", "network.channels=[{name='a'},{name='b'},{name='c'}]"] {
-        assert_metric(scenario, &[network], "false_downtime_s", 10.0);
+        assert_metric(scenario, &[network], "false_downtime_s_per_run", 10.0);
     }
 }
 
@@ -49,7 +49,7 @@ fn a_leave_at_the_stall_limit_counts_even_if_a_heartbeat_is_due_then() {
     let scenario = "topology = { kind = 'centralized', phase = 'aligned', stall_limit = '5s' }
         detector = { kind = 'timeout', timeout = '30s' }
         faults = [{ kind = 'hang', nodes = 'n0', at = '10s' }]";
-    assert_metric(scenario, &[], "undetected_downtime_s", 5.0);
+    assert_metric(scenario, &[], "undetected_downtime_s_per_run", 5.0);
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn a_heartbeat_on_a_slow_channel_does_not_undo_a_leave() {
         detector = { kind = 'timeout', timeout = '30s' }
         network.channels = [{ name = 'a' }, { name = 'b', latency = '200ms' }]
         faults = [{ kind = 'hang', nodes = 'n0', at = '10.1s' }]";
-    assert_metric(scenario, &[], "undetected_downtime_s", 5.0);
+    assert_metric(scenario, &[], "undetected_downtime_s_per_run", 5.0);
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn a_late_packet_does_not_revive_a_crashed_leader() {
         detector = { kind = 'timeout', timeout = '1s' }
         faults = [{ kind = 'degrade', nodes = 'leader', added_latency = '1s', at = '9.9s', for = '100ms' },
             { kind = 'crash', nodes = 'leader', at = '10s' }]";
-    assert_metric(scenario, &[], "undetected_downtime_s", 0.03);
+    assert_metric(scenario, &[], "undetected_downtime_s_per_run", 0.03);
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn gossip_beyond_the_cutoff_does_not_hide_a_timely_copy() {
         topology.kind = 'gossip'
         detector = { kind = 'timeout', timeout = '3s', cutoff = '100ms' }
         network.links = [{ from = 'n0', to = 'n1', latency = '150ms' }]";
-    assert_metric(scenario, &[], "wrong_opinions", 0.0);
+    assert_metric(scenario, &[], "wrong_opinions_per_run", 0.0);
 }
 
 #[test]

@@ -116,7 +116,7 @@ fn election_times(paper: &str, changes: &[String], added: f64) -> Vec<f64> {
     let runs = simulate(paper, changes);
     let with_crash = runs.iter().filter(|run| run.outcome.crashes.len() == 1);
     with_crash
-        .map(|run| 1000.0 * estimate(std::slice::from_ref(run), "leaderless_s") + added)
+        .map(|run| 1000.0 * estimate(std::slice::from_ref(run), "leaderless_s_per_run") + added)
         .collect()
 }
 

@@ -20,12 +20,12 @@ fn a_breaker_opens_whenever_enough_requests_fail_in_a_row() {
                 "faults=[{kind='hang',nodes='n0',at='60s'},\
                  {kind='degrade',links={from='n0',to='m0'},at='50s',for='15s',loss=1}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             55.0..=65.0,
         ),
         (
             &[CLIENTS, BLIND, BREAKER, "faults=[{kind='pause',nodes='all',at='60s',for='2s'}]"],
-            "failed_requests",
+            "failed_requests_per_run",
             3090.0..=3110.0,
         ),
     ]);
@@ -41,7 +41,7 @@ fn a_breaker_stays_open_after_a_degradation_until_its_next_trial() {
                 BREAKER,
                 "faults=[{kind='degrade',nodes='all',at='60s',for='5s',loss=1}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             3100.0..=3220.0,
         ),
         (
@@ -52,7 +52,7 @@ fn a_breaker_stays_open_after_a_degradation_until_its_next_trial() {
                 "cluster.nodes=1",
                 "faults=[{kind='degrade',nodes='all',at='60s',for='5s',loss=0.999}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             3100.0..=3220.0,
         ),
     ]);
@@ -69,7 +69,7 @@ fn a_standby_hands_back_as_soon_as_its_node_is_fit() {
                  {kind='crash',nodes='n0',at='60s'},\
                  {kind='degrade',nodes='n0',at='25s',for='75s',loss=0.5}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             100.0..=150.0,
         ),
         (
@@ -79,7 +79,7 @@ fn a_standby_hands_back_as_soon_as_its_node_is_fit() {
                 "faults=[{kind='crash',nodes='n0',at='20s',for='10s',every='30s'},\
                  {kind='degrade',nodes='all',at='0s',loss=0.01}]",
             ],
-            "failovers",
+            "failovers_per_run",
             10.0..=10.0,
         ),
     ]);
@@ -89,7 +89,7 @@ fn a_standby_hands_back_as_soon_as_its_node_is_fit() {
 fn a_node_that_has_not_joined_needs_no_failover() {
     check_small_cluster(&[(
         &[CLIENTS, "actions.fail_over.after=30s", "faults=[{kind='join',nodes='n1',at='100s'}]"],
-        "failed_requests",
+        "failed_requests_per_run",
         0.0..=0.0,
     )]);
 }
@@ -105,7 +105,7 @@ fn a_node_that_few_requests_reach_lends_no_capacity() {
                 "clients.retries=1",
                 "faults=[{kind='degrade',nodes='n0',at='60s',for='100s',loss=1}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             3950.0..=4000.0,
         ),
         (
@@ -116,7 +116,7 @@ fn a_node_that_few_requests_reach_lends_no_capacity() {
                 "clients.retries=1",
                 "faults=[{kind='degrade',nodes='n0',at='60s',for='100s',loss=0.999}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             3950.0..=4000.0,
         ),
     ]);
@@ -128,10 +128,10 @@ fn the_round_trip_and_the_wait_share_one_timeout() {
     const FAR: &str = "network.latency=400ms";
     const PAUSE: &str = "faults=[{kind='pause',nodes='all',at='10s',for='900ms'}]";
     check_small_cluster(&[
-        (&[CLIENTS, BLIND, FAR, PAUSE], "failed_requests", 69.0..=71.0),
+        (&[CLIENTS, BLIND, FAR, PAUSE], "failed_requests_per_run", 69.0..=71.0),
         (
             &[CLIENTS, BLIND, FAR, PAUSE, BACKLOG, "clients.capacity=100000/s"],
-            "failed_requests",
+            "failed_requests_per_run",
             65.0..=75.0,
         ),
     ]);
@@ -148,7 +148,7 @@ fn a_node_that_is_cut_off_works_off_its_backlog() {
             "faults=[{kind='pause',nodes='n0',at='60s',for='10s'},\
                  {kind='partition',isolate='n0',at='70s',for='100s'}]",
         ],
-        "failed_requests",
+        "failed_requests_per_run",
         5440.0..=5470.0,
     )]);
 }
@@ -163,7 +163,7 @@ fn dead_nodes_do_not_count_as_recovered_from_a_collapse() {
             "clients.backlog=100",
             "faults=[{kind='crash',nodes='n0..n17',at='4m'}]",
         ],
-        "collapsed_s",
+        "collapsed_s_per_run",
         50.0..=60.0,
     )]);
 }
@@ -175,10 +175,18 @@ fn a_removal_keeps_the_cause_of_its_verdict() {
     const CRASH: &str = "faults=[{kind='crash',nodes='all',at='60s',for='20s'}]";
     const LATE_REMOVAL: &str = "actions.remove.after=30s";
     check_small_cluster(&[
-        (&[CLIENTS, LATE_CRASH], "failed_requests_false_positive", 9600.0..=9850.0),
-        (&[CLIENTS, LATE_CRASH, BACKLOG], "failed_requests_false_positive", 9600.0..=9850.0),
-        (&[CLIENTS, CRASH, LATE_REMOVAL], "failed_requests_false_positive", 0.0..=0.0),
-        (&[CLIENTS, CRASH, LATE_REMOVAL, BACKLOG], "failed_requests_false_positive", 0.0..=0.0),
+        (&[CLIENTS, LATE_CRASH], "failed_requests_false_positive_per_run", 9600.0..=9850.0),
+        (
+            &[CLIENTS, LATE_CRASH, BACKLOG],
+            "failed_requests_false_positive_per_run",
+            9600.0..=9850.0,
+        ),
+        (&[CLIENTS, CRASH, LATE_REMOVAL], "failed_requests_false_positive_per_run", 0.0..=0.0),
+        (
+            &[CLIENTS, CRASH, LATE_REMOVAL, BACKLOG],
+            "failed_requests_false_positive_per_run",
+            0.0..=0.0,
+        ),
     ]);
 }
 
@@ -203,17 +211,17 @@ fn retries_outlast_a_short_outage_of_all_nodes() {
     check_small_cluster(&[
         (
             &[CLIENTS, BLIND, "cluster.nodes=20", OUTAGE, "clients.retries=0"],
-            "failed_requests",
+            "failed_requests_per_run",
             199.0..=201.0,
         ),
         (
             &[CLIENTS, BLIND, "cluster.nodes=20", OUTAGE, "clients.retries=1"],
-            "failed_requests",
+            "failed_requests_per_run",
             99.0..=101.0,
         ),
         (
             &[CLIENTS, BLIND, "cluster.nodes=20", OUTAGE, "clients.retries=5"],
-            "failed_requests",
+            "failed_requests_per_run",
             0.0..=0.0,
         ),
     ]);
@@ -231,7 +239,7 @@ fn a_leader_that_is_elected_again_serves_the_clients_that_never_left_it() {
             "faults=[{kind='crash',nodes='leader',at='60s',for='10s'},\
                  {kind='crash',nodes='leader',at='75s',for='10s'}]",
         ],
-        "failed_requests",
+        "failed_requests_per_run",
         3100.0..=3400.0,
     )]);
 }
@@ -242,10 +250,10 @@ fn a_request_outlasts_a_short_loss_but_not_its_own_delay() {
     const DELAY: &str =
         "faults=[{kind='degrade',nodes='all',at='60s',for='900ms',added_latency='5s'}]";
     check_small_cluster(&[
-        (&[CLIENTS, BLIND, LOSS], "failed_requests", 9.0..=11.0),
-        (&[CLIENTS, BLIND, LOSS, BACKLOG], "failed_requests", 5.0..=15.0),
-        (&[CLIENTS, BLIND, DELAY], "failed_requests", 89.0..=91.0),
-        (&[CLIENTS, BLIND, DELAY, BACKLOG], "failed_requests", 89.0..=91.0),
+        (&[CLIENTS, BLIND, LOSS], "failed_requests_per_run", 9.0..=11.0),
+        (&[CLIENTS, BLIND, LOSS, BACKLOG], "failed_requests_per_run", 5.0..=15.0),
+        (&[CLIENTS, BLIND, DELAY], "failed_requests_per_run", 89.0..=91.0),
+        (&[CLIENTS, BLIND, DELAY, BACKLOG], "failed_requests_per_run", 89.0..=91.0),
     ]);
 }
 
@@ -260,7 +268,7 @@ fn a_write_conflicts_if_it_arrives_after_the_promotion() {
             "actions.fail_over.demote_after=1m",
             "faults=[{kind='degrade',nodes='n0',at='60s',for='60s',added_latency='10s'}]",
         ],
-        "conflicting_writes",
+        "conflicting_writes_per_run",
         200.0..=300.0,
     )]);
 }
@@ -275,7 +283,7 @@ fn a_replayed_latency_delays_the_replies() {
                 "faults=[{kind='replay',nodes='n0',period='1h',offset='0s',\
                  events=[{kind='latency',at='1m',for='1m',latency='5s'}]}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             2990.0..=3010.0,
         ),
         (
@@ -285,7 +293,7 @@ fn a_replayed_latency_delays_the_replies() {
                 "faults=[{kind='replay',nodes='n0',period='1h',offset='0s',\
                  events=[{kind='latency',at='1m',for='1m',latency='900ms'}]}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             0.0..=0.0,
         ),
     ]);
@@ -305,7 +313,7 @@ fn a_write_fails_if_too_few_followers_confirm_it_in_time() {
                 "faults=[{kind='degrade',links={from='all',to='all'},at='200s',for='10s',\
                  loss=1}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             895.0..=905.0,
         ),
         (
@@ -317,7 +325,7 @@ fn a_write_fails_if_too_few_followers_confirm_it_in_time() {
                 "faults=[{kind='degrade',links={from='all',to='all'},at='200s',for='10s',\
                  loss=0.999}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             895.0..=905.0,
         ),
         (
@@ -329,7 +337,7 @@ fn a_write_fails_if_too_few_followers_confirm_it_in_time() {
                 "faults=[{kind='degrade',links={from='all',to='all'},at='200s',for='10s',\
                  loss=0.9}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             720.0..=820.0,
         ),
         (
@@ -341,7 +349,7 @@ fn a_write_fails_if_too_few_followers_confirm_it_in_time() {
                 "faults=[{kind='degrade',links={from='all',to='all'},at='200s',for='10s',\
                  added_latency='2s'}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             995.0..=1005.0,
         ),
         (
@@ -353,7 +361,7 @@ fn a_write_fails_if_too_few_followers_confirm_it_in_time() {
                 "faults=[{kind='degrade',links={from='all',to='all'},at='200s',for='10s',\
                  added_latency='0.1s'}]",
             ],
-            "failed_requests",
+            "failed_requests_per_run",
             0.0..=0.0,
         ),
     ]);
@@ -368,7 +376,7 @@ fn a_replay_begins_in_the_middle_of_an_event() {
             "faults=[{kind='replay',nodes='each',period='1h',offset='29m',\
                  events=[{kind='pause',at='0s',for='30m'}]}]",
         ],
-        "failed_requests",
+        "failed_requests_per_run",
         5890.0..=5910.0,
     )]);
 }
@@ -382,7 +390,7 @@ fn a_fenced_machine_stays_off_after_a_leave() {
             "faults=[{kind='pause',nodes='n0',at='20s',for='10s'},\
                  {kind='leave',nodes='n0',at='60s',for='1s'}]",
         ],
-        "failed_requests",
+        "failed_requests_per_run",
         13990.0..=14010.0,
     )]);
 }
@@ -394,8 +402,8 @@ fn a_long_burst_also_loses_the_retransmissions_of_a_request() {
     const LONG: &str = "network.bursts={mean_good='90s',mean_bad='3s'}";
     const SHORT: &str = "network.bursts={mean_good='90ms',mean_bad='3ms'}";
     check_small_cluster(&[
-        (&[CLIENTS, BLIND, LONG], "failed_requests", 1430.0..=1470.0),
-        (&[CLIENTS, BLIND, SHORT], "failed_requests", 0.12..=0.14),
+        (&[CLIENTS, BLIND, LONG], "failed_requests_per_run", 1430.0..=1470.0),
+        (&[CLIENTS, BLIND, SHORT], "failed_requests_per_run", 0.12..=0.14),
     ]);
 }
 
@@ -403,5 +411,9 @@ fn a_long_burst_also_loses_the_retransmissions_of_a_request() {
 fn a_node_with_a_breaker_may_be_degraded_twice() {
     const TWICE: &str = "faults=[{kind='degrade',nodes='n0',loss=0.9,at='20s',for='9s'},\
         {kind='degrade',nodes='n0',loss=0.9,at='2m',for='9s'}]";
-    check_small_cluster(&[(&[CLIENTS, BLIND, BREAKER, TWICE], "failed_requests", 10.0..=20.0)]);
+    check_small_cluster(&[(
+        &[CLIENTS, BLIND, BREAKER, TWICE],
+        "failed_requests_per_run",
+        10.0..=20.0,
+    )]);
 }

@@ -9,8 +9,8 @@ fn a_slow_start_long_ago_does_not_make_a_restart_a_repeated_one() {
         actions.restart.takes = '2s'
         faults = [{ kind = 'crash', nodes = 'n0', at = '10s', for = '1s' },
             { kind = 'crash', nodes = 'n0', at = '70s' }]";
-    assert_metric(scenario, &[], "restarts", 1.0);
-    assert_metric(scenario, &[], "repeated_restarts", 0.0);
+    assert_metric(scenario, &[], "restarts_per_run", 1.0);
+    assert_metric(scenario, &[], "repeated_restarts_per_run", 0.0);
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn a_tiny_pause_of_the_global_monitor_does_not_shorten_the_time_out_of_sight() {
         faults = [{ kind = 'partition', isolate = 'c-0-0', at = '10s', for = '30s' },
             { kind = 'pause', nodes = 'g0', at = '29s', for = '1ms' }]";
     for time in ["faults.1.at=29s", "faults.1.at=90s"] {
-        assert_metric(scenario, &[time], "out_of_sight_s", 29.885);
+        assert_metric(scenario, &[time], "out_of_sight_s_per_run", 29.885);
     }
 }
 
@@ -61,7 +61,12 @@ fn a_node_is_only_stuck_down_if_an_endless_fault_can_be_the_reason() {
         ("kind='partition',isolate='n0'", 1.0),
         ("kind='pause',nodes='m0'", 1.0),
     ] {
-        assert_metric(scenario, &[&format!("faults.1={{{fault},at='95s'}}")], "stuck_down", stuck);
+        assert_metric(
+            scenario,
+            &[&format!("faults.1={{{fault},at='95s'}}")],
+            "stuck_down_per_run",
+            stuck,
+        );
     }
 }
 
@@ -71,8 +76,8 @@ fn a_long_partition_splits_the_brain_even_if_loss_came_first() {
         topology.kind = 'pairs'
         faults = [{ kind = 'degrade', nodes = 'n0', at = '10s', for = '4s', loss = 1 },
             { kind = 'partition', isolate = 'n0', at = '14s', for = '40s' }]";
-    assert_metric(scenario, &[], "split_brain_s", 40.0);
-    assert_metric(scenario, &["faults.1.for=100ms"], "split_brain_s", 0.0);
+    assert_metric(scenario, &[], "split_brain_s_per_run", 40.0);
+    assert_metric(scenario, &["faults.1.for=100ms"], "split_brain_s_per_run", 0.0);
 }
 
 #[test]

@@ -47,7 +47,7 @@ class Page:
 
 @dataclass(frozen=True)
 class Chart:
-    """The main chart of a result, with its title and legend."""
+    """The figure of a result, with its title and legend."""
 
     svg: str = field(repr=False)
 
@@ -78,7 +78,7 @@ def has_signature(file: Path, signature: bytes) -> bool:
 class Results(pd.DataFrame):
     """A row for each setting, and a column for each main metric, or with `all_columns=True` for each metric.
 
-    A notebook shows the answer and the main chart. Any table that is made from this one, such as `results.head()`, is
+    A notebook shows the answer and the figure. Any table that is made from this one, such as `results.head()`, is
     a plain DataFrame. After a change in place, this one is shown as a plain table, too.
     """
 
@@ -88,7 +88,7 @@ class Results(pd.DataFrame):
     text: str
     """The answer and the main figures."""
     chart: Chart
-    """The main chart."""
+    """The figure, with a panel for each result."""
     report: Page
     """The answer with all charts and details."""
     missed_goal: bool
@@ -101,7 +101,7 @@ class Results(pd.DataFrame):
             return str(pd.DataFrame(self)._repr_html_())  # type: ignore[operator]
         # Viewers of notebooks remove scripts and inline SVG, but keep an image.
         image = base64.b64encode(self.chart.svg.encode()).decode()
-        return f'{overview_of(self.report)}<img alt="The main chart" src="data:image/svg+xml;base64,{image}">'
+        return f'{overview_of(self.report)}<img alt="The figure" src="data:image/svg+xml;base64,{image}">'
 
     def _is_unchanged(self) -> bool:
         return any(self.equals(table) for table in getattr(self, "tables", {}).values())
@@ -133,16 +133,11 @@ def swept_text_columns(file: Path) -> list[str]:
 
 
 def read_table(file: Path, swept_texts: list[str]) -> pd.DataFrame:
-    """A swept duration is in two columns, such as `timeout` and `timeout_s`. The texts get the order of the numbers."""
     columns = pd.read_csv(file, nrows=0).columns
     types = {column: str for column in columns if column in swept_texts or TEXT_COLUMN.fullmatch(column)}
     # Only an empty cell is missing. By default, pandas also drops names such as `None` and `NA`.
     table = pd.read_csv(file, dtype=types, keep_default_na=False, na_values=[""], low_memory=False)
     for column in types:
         table[column] = table[column].str.replace(APOSTROPHE_BEFORE_FORMULA, r"\1", regex=True)
-    for column in table.select_dtypes(exclude="number").columns:
-        if f"{column}_s" in table:
-            in_order = table.sort_values(f"{column}_s", kind="stable")[column].dropna().unique()
-            table[column] = pd.Categorical(table[column], categories=in_order, ordered=True)
     # The copy joins the columns in memory. Otherwise pandas warns when a user adds one to so many.
     return table.copy()

@@ -84,7 +84,7 @@ export interface Report {
   setup: string;
   overview: Block[];
   details: { blocks: Block[] }[];
-  footer: string[];
+  digest: string | null;
   command: string;
   warnings: string[];
   remarks: { text: string; is_important: boolean; is_in_text: boolean }[];

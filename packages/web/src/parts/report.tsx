@@ -73,7 +73,6 @@ function BlockView({ block }: { block: Block }) {
     case "table":
       return <TableView table={block.content} />;
     case "chart":
-      if (block.content.drawing.kind === "nothing") return <p class="instead-of-chart">{block.content.title}</p>;
       return <ChartView chart={block.content} canSave />;
     case "facts":
       return <dl class="facts">{block.content.map(([name, value]) => [<dt>{name}</dt>, <dd>{value}</dd>])}</dl>;

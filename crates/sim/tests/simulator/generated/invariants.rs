@@ -103,17 +103,17 @@ fn assert_causes_sum_to_totals(run: &RunRecord) {
     let value = |name: &str| {
         estimates.get(Metric::from_name(name).expect("a metric")).map(|estimate| estimate.value)
     };
-    for (total, sum, has_causes) in [
-        ("false_positives", outcome.false_positives, true),
-        ("wrong_opinions", outcome.wrong_opinions_total(), has_causes),
+    for (what, unit, sum, has_causes) in [
+        ("false_positives", "", outcome.false_positives, true),
+        ("wrong_opinions", "_per_run", outcome.wrong_opinions_total(), has_causes),
     ] {
         // A cause that is impossible in the scenario has no column.
         let by_cause = Cause::ALL.map(|cause| {
-            value(&format!("{total}_{}", cause.name().replace('-', "_"))).unwrap_or(0.0)
+            value(&format!("{what}_{}{unit}", cause.name().replace('-', "_"))).unwrap_or(0.0)
         });
-        assert_eq!(value(total), Some(sum as f64), "{total}");
+        assert_eq!(value(&format!("{what}{unit}")), Some(sum as f64), "{what}");
         let with_cause = if has_causes { sum as f64 } else { 0.0 };
-        assert_eq!(by_cause.iter().sum::<f64>(), with_cause, "{total}: {by_cause:?}");
+        assert_eq!(by_cause.iter().sum::<f64>(), with_cause, "{what}: {by_cause:?}");
     }
 }
 

@@ -7,7 +7,7 @@ import { choice, type Figure, runOf, scenarioFile, sweepOf, timeouts } from "../
 const TIMEOUTS = timeouts([2, 3, 4, 6, 8, 12, 16, 22, 30], 3);
 
 /** The mean of the failed requests in a run, of all causes or of one. */
-export const failedIn = (row: Metrics, cause = "") => (row[`failed_requests${cause}`] ?? 0) / (row.replications ?? 1);
+export const failedIn = (row: Metrics, cause = "") => row[`failed_requests${cause}_per_run`] ?? 0;
 
 export const clients: Figure = {
   name: "clients",

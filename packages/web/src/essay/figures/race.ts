@@ -27,7 +27,7 @@ function falsePositivesUntil({ recording }: Run, time: number): number {
   return count;
 }
 
-export const isOverloaded = ({ recording }: Run) => Boolean(recording.metrics.messages_dropped);
+export const isOverloaded = ({ recording }: Run) => Boolean(recording.metrics.messages_dropped_per_run);
 
 /** The messages per second that the busiest machine sends and receives, as in the tables of hbsim. */
 const loadOf = ({ usual }: Run) => usual?.busiest_node_messages_per_s ?? 0;
