@@ -59,13 +59,10 @@ impl Causes {
         }
     }
 
-    /// Says how long the detector waits at first. What it waits beyond the time to spread must be
-    /// explained by faults, so one that covers little of that is innocent.
+    /// Says how long the detector waits at first. A fault that covers less than half of that time
+    /// is not the main reason for a silence.
     pub(crate) fn set_timeout(&mut self, timeout: Span) {
-        /// This is less than half, because a detector may learn a shorter timeout.
-        const LITTLE: f64 = 0.25;
-        self.shortest_fault =
-            (timeout - timeout.min(self.measurement.time_to_spread)).fraction(LITTLE);
+        self.shortest_fault = timeout.fraction(0.5);
     }
 
     pub(super) fn condition_changed(&mut self, change: Change, now: Time) {

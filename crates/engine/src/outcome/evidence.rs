@@ -43,12 +43,13 @@ pub(super) struct Details {
 #[derive(Clone, Copy, Default)]
 pub(super) struct Reason {
     pub cause: Cause,
-    /// Whether the run had only just begun, and nothing else was wrong.
+    /// Whether the observer had heard nothing of the subject since the run began. That decides how
+    /// a verdict is counted, so it must not depend on the cause.
     pub is_at_start: bool,
 }
 
 impl Reason {
     pub(super) fn new(cause: Cause, evidence: &SilenceEvidence) -> Reason {
-        Reason { cause, is_at_start: cause == Cause::StartUp && evidence.is_since_start }
+        Reason { cause, is_at_start: evidence.is_since_start }
     }
 }

@@ -101,3 +101,23 @@ fn the_start_is_counted_apart_unless_the_node_stays_down() {
         assert_within(&results, FalsePositives, counted..=counted);
     }
 }
+
+/// With a fanout of 1, the first heartbeats of 100 nodes need longer to spread than these timeouts.
+#[test]
+fn a_pause_that_is_far_too_short_changes_neither_a_count_nor_a_cause_in_gossip() {
+    let short_pauses = "{ kind = 'pause', nodes = 'each', mtbf = '10s', for = '600ms' }";
+    let gossip = |changes: &[&str]| {
+        let cluster = ["cluster.nodes=100", "topology={kind='gossip',fanout=1}", "duration=1m"];
+        five_nodes(short_pauses, &[&cluster, changes, &["replications=3"]].concat())
+    };
+
+    let from_the_start = gossip(&["detector.timeout=4s"]);
+    assert_within(&from_the_start, FalsePositivesAtStart, 100.0..=300.0);
+    assert_within(&from_the_start, FalsePositives, 0.0..=0.0);
+
+    let far_too_short = gossip(&["detector.timeout=1500ms", "warmup=20s"]);
+    let all = far_too_short.total(FalsePositives);
+    assert!(all > 1000.0);
+    let of_latency = hbsim_sim::Metric::from_name("false_positives_latency").expect("it exists");
+    assert_within(&far_too_short, of_latency, all..=all);
+}
