@@ -104,7 +104,8 @@ impl Verdicts {
     fn update(&mut self, subject: NodeId) {
         let verdict = self.by_subject[subject.index()];
         let awaits_election = self.authority == Authority::Leader && self.deciders.leader.is_none();
-        let stands = verdict.is_marked_down && (!verdict.is_decidable || awaits_election);
+        let stands =
+            verdict.is_marked_down && (awaits_election || !self.deciders.can_vote(subject));
 
         let is_marked_down = stands || self.has_enough_votes(subject);
         if self.awaits_thawed_node && is_marked_down && !verdict.is_marked_down {

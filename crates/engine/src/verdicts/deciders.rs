@@ -44,6 +44,15 @@ impl Deciders {
             && needed.of_role.is_none_or(|(count, role)| self.with_role(role) >= count)
     }
 
+    /// Whether those who cast the votes on a subject take part. The global monitor of a hierarchy
+    /// can withdraw its vote even if no coordinator is left to watch the subject.
+    pub(super) fn can_vote(&self, subject: NodeId) -> bool {
+        match self.needed.of_role {
+            Some((count, NodeRole::Global)) => self.with_role(NodeRole::Global) >= count,
+            _ => self.are_enough_for(subject),
+        }
+    }
+
     pub(crate) fn observers_of(&self, subject: NodeId) -> u32 {
         match self.watchers.get(subject.index()) {
             Some(&watchers) => watchers,

@@ -488,7 +488,9 @@ impl Judge {
         } else if self.cluster.is_member(subject) {
             let are_alive =
                 |(count, role)| self.count_voters(self.cluster.nodes_with_role(role)) >= count;
-            observers >= self.needed.observers && self.needed.of_role.is_none_or(are_alive)
+            // In a hierarchy, the global monitors decide, whatever has become of the coordinators.
+            let is_watched = observers >= self.needed.observers || self.cluster.globals > 0;
+            is_watched && self.needed.of_role.is_none_or(are_alive)
         } else {
             observers > 0
         };

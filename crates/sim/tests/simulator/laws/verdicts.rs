@@ -158,3 +158,12 @@ fn a_split_brain_ends_when_one_side_hangs() {
     let changes = ["topology={kind='peers',interval='1s'}", "cluster.heartbeats_by=application"];
     assert_within(&five_nodes(faults, &changes), SplitBrain, 5.0 * RUNS..=6.0 * RUNS);
 }
+
+/// The coordinator has just reported that n0 is back, and crashes while that report travels.
+#[test]
+fn the_global_monitor_marks_a_node_up_even_if_its_coordinator_is_gone() {
+    let faults = "{ kind = 'pause', nodes = 'n0', at = '20s', for = '7s' },
+        { kind = 'crash', nodes = 'c-0-0', at = '27400ms' }";
+    let hierarchy = ["topology={kind='hierarchical',phase='aligned'}", "network.latency=300ms"];
+    assert_within(&five_nodes(faults, &hierarchy), FalseDowntime, 2.99 * RUNS..=3.0 * RUNS);
+}
