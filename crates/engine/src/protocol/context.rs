@@ -87,6 +87,10 @@ pub(crate) trait NodeInfo {
     fn is_leaving(&self) -> bool {
         false
     }
+    /// How often this node has restarted. Real nodes count that on their disk.
+    fn restarts(&self) -> u32 {
+        0
+    }
 
     // Random numbers. They never depend on the order of events, nor on the id of the calling node.
     // So for numbers that differ from those of other nodes, a node passes `me()` as `about`.

@@ -96,3 +96,15 @@ fn gossip_blames_the_backoff_of_tcp_on_its_partition() {
         faults = [{ kind = 'partition', isolate = 'n0', at = '10s', for = '15s' }]";
     assert_metric(scenario, &[], "false_positives_partition", 1.0);
 }
+
+/// No heartbeat follows the one before by more than a second.
+#[test]
+fn gossip_takes_the_first_heartbeat_after_each_quick_restart_for_news() {
+    let scenario = "cluster.nodes = 4
+        topology = { kind = 'gossip', phase = 'aligned' }
+        detector = { kind = 'timeout', timeout = '1500ms' }
+        faults = [{ kind = 'crash', nodes = 'n1', at = '10200ms', for = '600ms' },
+            { kind = 'crash', nodes = 'n1', at = '20900ms', for = '50ms' },
+            { kind = 'crash', nodes = 'n1', at = '30960ms', for = '30ms' }]";
+    assert_metric(scenario, &[], "wrong_opinions_per_run", 0.0);
+}
