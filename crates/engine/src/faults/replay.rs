@@ -195,7 +195,7 @@ impl Fault for Replay {
                 if rest > 0 {
                     periods.push(Time::ZERO..Time::from_nanos(rest));
                 }
-                while start <= context.end {
+                while start < context.end {
                     periods.push(start..start + event.r#for);
                     start += self.period;
                 }

@@ -140,7 +140,7 @@ fn schedule_arrival<T: FullTopology>(
     let arrival = state.now + latency;
     // The fast path must know which messages are still on their way.
     state.record_in_flight(in_flight.from, in_flight.to, arrival);
-    if arrival <= state.setup.end {
+    if arrival < state.setup.end {
         state.agenda.queue.push(arrival, ScheduledEvent::Arrival { channel, in_flight });
     } else {
         state.release_payload(&in_flight);

@@ -108,3 +108,10 @@ fn gossip_takes_the_first_heartbeat_after_each_quick_restart_for_news() {
             { kind = 'crash', nodes = 'n1', at = '30960ms', for = '30ms' }]";
     assert_metric(scenario, &[], "wrong_opinions_per_run", 0.0);
 }
+
+#[test]
+fn a_run_ends_before_its_last_instant() {
+    assert_metric("", &[], "messages_per_s", 1.0);
+    let recurring = "faults = [{ kind = 'crash', nodes = 'n0', every = '50s', for = '10s' }]";
+    assert_metric(recurring, &[], "crashes", 1.0);
+}
