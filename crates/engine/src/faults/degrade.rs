@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use hbsim_base::config::{TableReader, default, optional, required};
+use hbsim_base::config::{TableReader, default, optional};
 use hbsim_base::units::{Span, Time};
 
 use super::{
@@ -43,9 +43,11 @@ hbsim_base::table! {
     /// The links from some nodes to others, in one direction.
     pub(crate) struct Links(context: FaultReadContext<'_>) {
         /// The nodes at the sending end of the links.
-        pub from: NodeSet = required("n0"),
+        pub from: NodeSet = optional::<NodeSet>().such_as("n0").or("all machines")
+            => NodeSet::end_of_links(from, context.cluster),
         /// The nodes at the receiving end of the links.
-        pub to: NodeSet = required("m0"),
+        pub to: NodeSet = optional::<NodeSet>().such_as("m0").or("all machines")
+            => NodeSet::end_of_links(to, context.cluster),
     }
 }
 

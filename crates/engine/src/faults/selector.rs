@@ -49,6 +49,17 @@ enum Selection {
 pub struct NodeSet(pub(super) Target);
 
 impl NodeSet {
+    /// The nodes at one end of some links. There, `"all"` includes monitors and coordinators, so
+    /// that `to = "all"` hits all that a node sends, in every topology. A missing end means the same.
+    pub fn end_of_links(written: Option<NodeSet>, cluster: Cluster) -> NodeSet {
+        let names = match written {
+            Some(nodes) if !nodes.0.names.iter().any(|name| name == "all") => return nodes,
+            Some(nodes) => nodes.0.names,
+            None => vec!["all".to_owned()],
+        };
+        NodeSet(Target { names, selection: Selection::FixedSet(all_nodes(cluster)) })
+    }
+
     /// The nodes.
     pub fn ranges(&self) -> Vec<Range<u32>> {
         self.0.fixed_set().to_vec()

@@ -115,3 +115,17 @@ fn a_run_ends_before_its_last_instant() {
     let recurring = "faults = [{ kind = 'crash', nodes = 'n0', every = '50s', for = '10s' }]";
     assert_metric(recurring, &[], "crashes", 1.0);
 }
+
+#[test]
+fn a_bad_link_to_all_hits_all_that_a_node_sends_in_every_topology() {
+    for links in [
+        "faults = [{ kind = 'degrade', links = { from = 'n0', to = 'all' }, loss = 1, at = '1m' }]",
+        "faults = [{ kind = 'degrade', links = { from = 'n0' }, loss = 1, at = '1m' }]",
+        "network.links = [{ from = 'n0', to = 'all', loss = 1 }]",
+    ] {
+        for topology in ["centralized", "pull", "gossip", "hierarchical"] {
+            let scenario = format!("cluster.nodes = 4\ntopology.kind = '{topology}'\n{links}");
+            assert_metric(&scenario, &[], "false_positives", 1.0);
+        }
+    }
+}
