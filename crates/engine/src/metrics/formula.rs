@@ -168,9 +168,10 @@ fn accuracy(parts: &[(f64, f64)], bursts: Bursts) -> Option<Estimate> {
     let Estimate { value, interval } = share(parts, bursts)?;
     let interval = interval.map(|interval| Interval {
         low: (1.0 - interval.high).max(0.0),
-        high: (1.0 - interval.low).min(1.0),
+        high: (1.0 - interval.low).clamp(0.0, 1.0),
     });
-    Some(Estimate { value: 1.0 - value, interval })
+    // If everything fails, rounding can make the share a little larger than 1.
+    Some(Estimate { value: (1.0 - value).max(0.0), interval })
 }
 
 /// Which observers must declare a node dead for the crash to count as detected.

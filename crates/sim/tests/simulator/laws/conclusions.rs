@@ -121,3 +121,11 @@ fn a_pause_that_is_far_too_short_changes_neither_a_count_nor_a_cause_in_gossip()
     let of_latency = hbsim_sim::Metric::from_name("false_positives_latency").expect("it exists");
     assert_within(&far_too_short, of_latency, all..=all);
 }
+
+#[test]
+fn the_availability_is_never_negative() {
+    let nobody_is_trusted = ["network.latency=3s", "detector.timeout=0.5s", "cluster.nodes=20"];
+    let clients = ["clients.rate=100/s", "replications=10"];
+    let results = five_nodes("", &[nobody_is_trusted.as_slice(), &clients].concat());
+    assert_within(&results, Availability, 0.0..=1e-9);
+}
