@@ -8,10 +8,11 @@
 //! For monitors and coordinators there is one cautious rule. If an incident can silence one until
 //! any timeout expires, it may evict all nodes of that observer, and delay their detection.
 
+use hbsim_base::units::Span;
 use hbsim_engine::faults::{FaultConfig, FaultTiming, Incidents};
 use hbsim_engine::metrics::PossibleBursts;
 use hbsim_engine::protocol::{Authority, NodeRole};
-use hbsim_engine::topologies::DetectionModel;
+use hbsim_engine::topologies::{DetectionModel, TopologyConfig};
 
 use super::{OtherTimeout, Scenario};
 
@@ -47,6 +48,17 @@ pub(crate) fn possible_bursts(scenario: &Scenario) -> PossibleBursts {
         }
     }
 
+    // A region can fall silent without any fault, for example by packet loss.
+    if let Some((nodes, timeout)) = region_that_one_verdict_evicts(scenario) {
+        let regions = scenario.members.groups.len() as f64;
+        let timeouts_per_run = (scenario.duration - scenario.warmup).seconds() / timeout.seconds();
+        let most_per_run = regions * timeouts_per_run;
+        let nodes = f64::from(nodes);
+        bursts.false_positives.add(nodes, most_per_run);
+        bursts.wrong_opinions.add(nodes * f64::from(observers_per_node(scenario)), most_per_run);
+        bursts.false_downtime_s.add(nodes * timeout.seconds(), most_per_run);
+    }
+
     let cluster = scenario.cluster();
     for fault in &scenario.faults {
         let FaultConfig::Replay(log) = fault else { continue };
@@ -69,12 +81,26 @@ pub(crate) fn possible_bursts(scenario: &Scenario) -> PossibleBursts {
     bursts
 }
 
-/// The fault whose bursts can cause the most false positives, and the nodes in one burst.
+/// What can cause the most false positives in bursts, and the nodes in one burst.
 pub fn worst_burst(scenario: &Scenario) -> Option<(String, u32)> {
     let harm = |burst: &Evictions| f64::from(burst.nodes) * burst.per_run;
     let bursts = evictions(scenario).into_iter().filter(|burst| burst.nodes > 1);
-    let worst = bursts.max_by(|one, other| harm(one).total_cmp(&harm(other)))?;
+    let Some(worst) = bursts.max_by(|one, other| harm(one).total_cmp(&harm(other))) else {
+        let (nodes, _) = region_that_one_verdict_evicts(scenario)?;
+        return Some(("a silent region".to_owned(), nodes));
+    };
     Some((scenario.fault_name(worst.fault), worst.nodes))
+}
+
+/// With `silent_region = "dead"`: the size of the largest region, and how long it may be silent.
+fn region_that_one_verdict_evicts(scenario: &Scenario) -> Option<(u32, Span)> {
+    let TopologyConfig::Hierarchical(hierarchy) = &scenario.topology else { return None };
+    Some((largest_region(scenario), hierarchy.region_timeout()?))
+}
+
+fn largest_region(scenario: &Scenario) -> u32 {
+    let sizes = scenario.members.groups.iter().map(|(_, members)| members.len() as u32);
+    sizes.max().unwrap_or(0)
 }
 
 /// The evictions that each random fault can cause.
@@ -193,11 +219,9 @@ fn most_evicted_by(scenario: &Scenario, incidents: &Incidents) -> u32 {
         && scenario.topology_properties().authority != Authority::Majority;
     // Members watch about as many others as they have observers.
     let evicted_per_member = if members_decide { 1 + observers_per_node(scenario) } else { 1 };
-    let group_sizes = scenario.members.groups.iter().map(|(_, members)| members.len() as u32);
-    let evicted_per_coordinator = group_sizes.max().unwrap_or(0);
 
     let of_members = hit(NodeRole::Member).saturating_mul(evicted_per_member);
-    let of_coordinators = hit(NodeRole::Coordinator).saturating_mul(evicted_per_coordinator);
+    let of_coordinators = hit(NodeRole::Coordinator).saturating_mul(largest_region(scenario));
     of_members.saturating_add(of_coordinators).min(cluster.members)
 }
 

@@ -9,7 +9,7 @@ use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
 use hbsim_engine::simulation::RunDetails;
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::single_run::run_together;
-use hbsim_test_support::runs::all_runs;
+use hbsim_test_support::runs::{all_runs, first_runs, read};
 
 /// A share of 95 % is below this in one of a hundred tests with 500 experiments.
 const LOWEST_COVERAGE: f64 = 0.92;
@@ -132,6 +132,16 @@ fn only_a_random_fault_that_is_long_enough_raises_the_upper_limit_of_zero() {
     // It evicts all 20 nodes, in one of 288 runs.
     let rare = limit("mtbf = '1d', for = '20s'");
     assert!((rare - SINGLY - 20.0 / 288.0).abs() < 0.001, "{rare}");
+}
+
+/// Three reports in a row are lost in one of twelve runs, so most experiments count nothing.
+#[test]
+fn the_upper_limit_allows_for_a_region_that_packet_loss_silences() {
+    let text = "duration = '5m'\ncluster.nodes = 20\nnetwork.loss = 0.07
+        topology = { kind = 'hierarchical', interval = '2s', groups = 2, silent_region = 'dead' }
+        detector = { kind = 'timeout', timeout = '30s' }";
+    let records = first_runs(&read(text), 10 * EXPERIMENTS as u32);
+    assert!(coverage(&records, Metric::FalsePositivesPerRun, 10) >= LOWEST_COVERAGE);
 }
 
 #[test]
