@@ -129,3 +129,21 @@ fn a_bad_link_to_all_hits_all_that_a_node_sends_in_every_topology() {
         }
     }
 }
+
+/// The reference makes these statements, and each was once wrong there.
+#[test]
+fn the_reference_is_right_about_rare_cases() {
+    let between_sending_and_arrival = "network.latency = '300ms'
+        faults = [{ kind = 'partition', isolate = 'n0', at = '10100ms', for = '100ms' }]";
+    assert_metric(between_sending_and_arrival, &[], "messages_blocked_per_run", 0.0);
+    let at_arrival = ["faults.0.for=250ms"];
+    assert_metric(between_sending_and_arrival, &at_arrival, "messages_blocked_per_run", 1.0);
+
+    let probing_peers = "cluster.nodes = 2
+        topology = { kind = 'peers', direction = 'pull', schedule = 'fixed-delay', phase = 'aligned' }";
+    assert_metric(probing_peers, &[], "messages_per_s", 2.0);
+
+    let full_queue = "cluster = { nodes = 3, capacity = { per_message = '10ms', queue = 2 } }
+        network.transport = 'tcp'";
+    assert_metric(full_queue, &[], "messages_dropped_per_run", 100.0);
+}
