@@ -78,8 +78,7 @@ fn a_crash_of_a_node_that_is_marked_down_has_no_detection_time() {
     assert!(table.contains("already"), "{table}");
 
     let summary = CsvTable::read(&folder, "summary.csv");
-    assert_eq!(summary.column("already_dead"), ["0", "270"]);
-    // Without probation, the runs end before their last crash is detected.
+    assert_eq!(summary.column("already_dead"), ["0", "260"]);
     assert_eq!(summary.column("detected"), ["270", "10"]);
     for metric in ["detection_s_mean", "detected_s_mean", "detection_s_p50", "detection_all_s_mean"]
     {

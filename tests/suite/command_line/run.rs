@@ -119,8 +119,8 @@ fn traffic_adds_a_table_to_the_output_folder() {
     let columns =
         ["heartbeat", "reply", "vote", "role", "role_request"].map(|kind| format!("{kind}_sent"));
     assert_eq!(traffic.columns, [&["run".to_owned(), "second".to_owned()], &columns[..]].concat());
-    // The run lasts 1800 s. The last moment is in a row of its own.
-    assert_eq!(traffic.rows().filter(|row| row.text("run") == "0").count(), 1801);
+    // The run lasts 1800 s.
+    assert_eq!(traffic.rows().filter(|row| row.text("run") == "0").count(), 1800);
 }
 
 #[test]

@@ -169,13 +169,14 @@ fn simulate_topology<T: FullTopology>(
         faults: fault_events,
         random_streams: RandomStreams::new(1, 0),
         count_from: Time::ZERO,
-        end: at(end),
+        // The tests also look at what happens at `end`.
+        end: at(end).just_after(),
         details: RunDetails { messages_by_second: end < 100, ..RunDetails::ALL },
         keeps_history: false,
         restart: None,
         load: None,
         startup: Span::ZERO,
-        planned_end: at(end),
+        planned_end: at(end).just_after(),
         event_filter: None,
     };
     simulate_run(topology, topology.properties(run.cluster), &run, &[policy], control)?.pop()

@@ -109,7 +109,7 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
         (
             "kind = 'degrade'\nlinks = { from = 'all', to = ['m0', 'm1'] }\nlatency_factor = 0.5",
             "Network",
-            "Degradation(Degradation { links: Between([0..10], [10..12]), loss: 0.0, \
+            "Degradation(Degradation { links: Between([0..12], [10..12]), loss: 0.0, \
              latency_factor: 0.5, added_latency: Span(0), channel: None, affects_replies: false })",
         ),
     ] {

@@ -42,16 +42,15 @@ fn messages_per_second() {
     answers.close();
 }
 
-/// ⌊duration/η⌋ + 1 heartbeats of each node that starts at 0 s: the last one may fall on the end of
-/// the run.
+/// ⌈duration/η⌉ heartbeats of each node that starts at 0 s: a run ends before its last instant.
 #[test]
 fn heartbeats_until_the_end_of_a_run() {
     for (nodes, interval) in CLUSTERS {
-        for intervals in [60.0, 60.25, 60.999] {
+        for (intervals, heartbeats) in [(60.0, 60.0), (60.25, 61.0), (60.999, 61.0)] {
             let simulated = sent(push_aligned(), nodes, interval, 0.0, intervals * interval);
             assert_eq!(
                 simulated,
-                f64::from(nodes) * 61.0,
+                f64::from(nodes) * heartbeats,
                 "{}",
                 parameters!(nodes, interval, intervals)
             );

@@ -46,7 +46,8 @@ fn the_fallback_fails_only_if_all_retransmissions_do() {
         let detector = String::new();
         let latency = Constant(0.001);
         let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss };
-        let records = experiment.run(MEMBERS, &runs(RUNS, 0.0, 1.0));
+        // The probes end at 1 s, and that instant must be part of the run.
+        let records = experiment.run(MEMBERS, &runs(RUNS, 0.0, 1.000_001));
         let reported_by_others = records
             .iter()
             .map(|run| run.outcome.wrong_opinions_by_cause[Cause::ReportedByOther as usize]);
