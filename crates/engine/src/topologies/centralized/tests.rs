@@ -59,14 +59,14 @@ impl TestNode {
 
     fn expire(&mut self, millis: u64, timer: Timer) -> String {
         self.recorder.take_output();
-        self.config.on_timer(&mut self.state, self.recorder.at(millis), timer.packed());
+        self.config.on_timer(&mut self.state, self.recorder.at(millis), timer);
         self.recorder.take_output()
     }
 
     fn receive(&mut self, millis: u64, from: NodeId, message: Message) -> String {
         self.recorder.take_output();
         let TestNode { config, recorder, state } = self;
-        config.on_message(state, recorder.at(millis), from, time(millis - 10), message.packed());
+        config.on_message(state, recorder.at(millis), from, time(millis - 10), message);
         recorder.take_output()
     }
 
@@ -124,23 +124,16 @@ fn an_announced_heartbeat_is_sent_when_the_monitor_expects_it() {
         .and_then(|period| period.parse().ok());
     let period: Span = period.expect("it is a time span");
     assert!((Span::from_millis(4_500)..=Span::from_millis(5_500)).contains(&period), "{period}");
-    let Some(Role::Member(known)) = member.state.as_deref() else {
+    let Some(Role::Member(known)) = member.state.as_ref() else {
         panic!("it is a member that gets replies")
     };
-    let first_timer = known.next_timer.unpack();
+    let first_timer = known.next_timer;
     assert_eq!(member.expire(6_990, first_timer).lines().next(), Some("to m0: Heartbeat(1)"));
     let next = time(7_010) + period;
     assert_eq!(
         member.receive(7_010, monitor, Message::Reply(1)),
         format!("wake at {next} for Heartbeat(DueTime({next:?}))")
     );
-}
-
-#[test]
-fn the_state_of_a_million_nodes_is_small() {
-    assert_eq!(size_of::<State>(), 8);
-    assert_eq!(size_of::<PackedMessage>(), 4);
-    assert_eq!(size_of::<PackedTimer>(), 8);
 }
 
 #[test]
@@ -275,7 +268,7 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
     );
 
     second.recorder.now = time(10_000).just_after();
-    second.config.on_timer(&mut second.state, &mut second.recorder, Timer::Monitor.packed());
+    second.config.on_timer(&mut second.state, &mut second.recorder, Timer::Monitor);
     let announcement = "Monitor(ActiveMonitor(NodeId(3)))";
     let expected = format!(
         "wake at 15.000000001s for Monitor\nto m0: {announcement}\nto m2: {announcement}\n\
@@ -285,7 +278,7 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
     assert_eq!(second.receive(11_000, N1, Message::Heartbeat(1)), "heartbeat from n1, sent 10.99s");
 
     second.recorder.now = time(15_000).just_after();
-    second.config.on_timer(&mut second.state, &mut second.recorder, Timer::Monitor.packed());
+    second.config.on_timer(&mut second.state, &mut second.recorder, Timer::Monitor);
     let expected = format!(
         "wake at 20.000000001s for Monitor\nto m0: {announcement}\nto m2: {announcement}\n\
          to n0: {announcement}"
@@ -298,7 +291,7 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
 
     assert_eq!(second.opinion(N1, Opinion::Dead), "");
     second.recorder.now = time(20_000).just_after();
-    second.config.on_timer(&mut second.state, &mut second.recorder, Timer::Monitor.packed());
+    second.config.on_timer(&mut second.state, &mut second.recorder, Timer::Monitor);
     let expected = format!(
         "wake at 25.000000001s for Monitor\nto m0: {announcement}\nto m2: {announcement}\n\
          to n0: {announcement}\nto n1: {announcement}"
