@@ -7,9 +7,6 @@
 use crate::protocol::ProcessPart;
 use crate::truth::{Change, Condition};
 
-/// The generation of the process that starts with the run.
-pub(super) const FIRST_GENERATION: u32 = 0;
-
 /// The generation is stored above this many bits of flags.
 const GENERATION_SHIFT: u32 = 32;
 

@@ -79,7 +79,7 @@ pub(super) fn follow<T: FullTopology>(
             leaves_at.is_some_and(|time| (waited.since..=now).contains(&time));
         ended.push(EndedPause { node_index, part, waited, reached_stall_limit });
     }
-    run.state.pauses_changed();
+    run.state.update_direct_delivery();
 }
 
 /// A paused process has ended, so the messages that waited for it are lost.
