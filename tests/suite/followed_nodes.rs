@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::program::{hbsim_ok, json_of};
+use crate::program::{hbsim_ok, hbsim_with_input, json_of};
 
 /// 20 crashes, pauses of which a few are longer than the timeout, and a partition.
 const LARGE: &str = "benches/large.toml --set detector.timeout=10s";
@@ -133,4 +133,18 @@ fn a_followed_sample_contains_the_only_node_with_a_bad_link() {
         detector = { kind = 'timeout', timeout = '20s' }\n\
         network.links = [{ from = 'n7', to = 'all', loss = 1.0 }]";
     assert_eq!(json_of(scenario, "run - --replications 3")[0]["false_positives"], 3);
+}
+
+#[test]
+fn above_500_nodes_a_table_marks_the_split_brain_as_a_lower_limit() {
+    let scenario = "duration = '40s'\ncluster.nodes = 500\ntopology.kind = 'gossip'
+        detector = { kind = 'timeout', timeout = '10s' }
+        faults = [{ kind = 'partition', isolate = 'n0..n199', at = '10s', for = '20s' }]";
+    for (nodes, is_sample) in [("500", false), ("501", true)] {
+        let sweep = ["sweep", "-", "--nodes", nodes, "--sweep", "timeout=10s,12s", "--all"];
+        let answer = hbsim_with_input(scenario, &sweep).stdout;
+        assert!(answer.contains("split brain"), "{answer}");
+        assert_eq!(answer.contains("at least"), is_sample, "{answer}");
+        assert_eq!(answer.contains("topology.follow=all"), is_sample, "{answer}");
+    }
 }
