@@ -68,6 +68,19 @@ pub(crate) fn position_of_first(
     })
 }
 
+/// The same with a guess that is usually right. Then its neighbour confirms it, so two trials do.
+pub(crate) fn position_of_first_near(
+    values: &[f64],
+    guess: f64,
+    mut is_enough: impl FnMut(usize) -> Result<bool, Error>,
+) -> Result<usize, Error> {
+    /// With so small an excess, the search aims at the neighbour next.
+    const BARELY: f64 = 1e-9;
+    first_large_enough(values, guess, |position| {
+        Ok(if is_enough(position)? { BARELY } else { -BARELY })
+    })
+}
+
 /// The position of the value that is nearest to a guess. The values must ascend.
 fn nearest(values: &[f64], guess: f64) -> usize {
     values.windows(2).take_while(|pair| pair[0].midpoint(pair[1]) < guess).count()
@@ -78,6 +91,20 @@ mod tests {
     use super::*;
 
     type Time = fn(f64) -> f64;
+
+    #[test]
+    fn a_right_guess_needs_two_trials_and_a_wrong_one_finds_the_same() {
+        let values = Vec::from_iter((1..=100).map(f64::from));
+        for (guess, most_trials) in [(40.0, 2), (39.0, 2), (1.0, 12), (100.0, 12)] {
+            let mut trials = 0;
+            let found = position_of_first_near(&values, guess, |position| {
+                trials += 1;
+                Ok(values[position] >= 40.0)
+            });
+            assert_eq!(found, Ok(39), "{guess}");
+            assert!(trials <= most_trials, "{guess}: {trials} trials");
+        }
+    }
 
     #[test]
     fn it_finds_the_first_timeout_with_a_time_of_20_s_in_few_steps() {
