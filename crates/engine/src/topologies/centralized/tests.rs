@@ -43,7 +43,7 @@ fn time(millis: u64) -> Time {
 struct TestNode {
     config: Centralized,
     recorder: Recorder,
-    state: State,
+    state: Node,
 }
 
 impl TestNode {
@@ -124,9 +124,7 @@ fn an_announced_heartbeat_is_sent_when_the_monitor_expects_it() {
         .and_then(|period| period.parse().ok());
     let period: Span = period.expect("it is a time span");
     assert!((Span::from_millis(4_500)..=Span::from_millis(5_500)).contains(&period), "{period}");
-    let Some(Role::Member(known)) = member.state.as_ref() else {
-        panic!("it is a member that gets replies")
-    };
+    let Node::Member(known) = &member.state else { panic!("it is a member that gets replies") };
     let first_timer = known.next_timer;
     assert_eq!(member.expire(6_990, first_timer).lines().next(), Some("to m0: Heartbeat(1)"));
     let next = time(7_010) + period;

@@ -4,6 +4,30 @@
 //! (`complete_probe`), or a timeout or a refused connection does (`fail_probe`). Only the first of
 //! these events counts. For example, a probe at 10 s with a timeout of 1 s fails just after 11 s,
 //! and a reply at 11.2 s cannot complete it any more.
+//!
+//! # When a probe fails
+//!
+//! Usually one timer limits the whole probe. With `connect_within`, that timer only limits the TCP
+//! handshake, and a second one limits the wait for the reply:
+//!
+//! ```text
+//! without `connect_within`
+//!     request ├──── probe_timeout ────┤ ProbeTimeout
+//!
+//! with `connect_within`
+//!     request ├──── connect_within ───┤ ProbeTimeout, ignored if the connection is open
+//!            connection opens ├──── probe_timeout ────┤ ReplyTimeout
+//! ```
+//!
+//! # When the next probe is sent
+//!
+//! - With a fixed delay: one `interval` after the last probe has ended, or one `retry_interval` if
+//!   that probe has failed.
+//! - At a fixed rate: every `interval`. If the timeouts add up to more than the interval
+//!   (`probe_can_outlast_interval`), a probe that is due waits until the open one has ended.
+//!
+//! With shorter timeouts nothing waits, so two probes can be open at once, for example if jitter
+//! shortens an interval. A reply then closes its probe and all earlier ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 
