@@ -234,8 +234,8 @@ pub(crate) enum ConnectionEvent<M> {
     /// A message of this node was answered with "connection refused": the process of the peer has
     /// crashed, but its host is up.
     Refused { sent: Time, message: M },
-    /// The host of the peer has closed it. The node reacts as the policy says.
-    Closed(DisconnectPolicy),
+    /// The host of the peer closed it at this time. The node reacts as the policy says.
+    Closed(DisconnectPolicy, Time),
 }
 
 /// What an observer does when the connection to a node is closed.

@@ -9,7 +9,7 @@ use super::kernel_timer;
 use crate::network::tcp::retransmission_timeout;
 use crate::network::{Delivery, FIRST_CHANNEL, Transport};
 use crate::node_order::{IndexPair, NodeIndex};
-use crate::protocol::{ConnectionEvent, Detector, DisconnectPolicy, FullTopology};
+use crate::protocol::{ConnectionEvent, Detector, DisconnectPolicy, FullTopology, NodeRole};
 use crate::simulation::EventLoop;
 use crate::simulation::events::{ConnectionClose, PackedTime, ScheduledEvent};
 use crate::simulation::sending::packet_from_host;
@@ -25,10 +25,14 @@ impl ConnectionClose {
         state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
         subject: NodeIndex,
     ) {
+        // Followers watch their leader by their own timers, and global monitors their coordinators.
+        // So the detector does not know these observers.
+        let cluster = state.setup.cluster;
+        let crashed = state.node_order.node_at(subject);
         let observers = if state.properties.elects_leader {
-            // Followers watch their leader by their own timers, so the detector does not know them.
-            let crashed = state.node_order.node_at(subject);
-            state.setup.cluster.all_members().filter(|member| *member != crashed).collect()
+            cluster.all_members().filter(|member| *member != crashed).collect()
+        } else if cluster.role(crashed) == NodeRole::Coordinator {
+            cluster.nodes_with_role(NodeRole::Global).collect()
         } else {
             state.current_observers_of(subject)
         };
@@ -97,8 +101,9 @@ impl ConnectionClose {
             state.suspect_at_once(self.pair, self.crashed_at.0);
         }
         let crashed = state.node_order.node_at(subject);
+        let event = ConnectionEvent::Closed(policy, self.crashed_at.0);
         run.act(observer, |topology, node, context| {
-            topology.on_connection(node, context, crashed, ConnectionEvent::Closed(policy))
+            topology.on_connection(node, context, crashed, event)
         });
         run.notify_observers();
     }

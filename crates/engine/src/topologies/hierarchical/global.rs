@@ -55,9 +55,14 @@ struct Region {
     last_coordinator: NodeId,
     /// When that report arrived.
     last_report_at: Time,
-    /// Whether a timer for the next report is set. There is none while that coordinator is
-    /// considered dead.
+    /// When the newest report was sent, or else when this monitor started.
+    newest_sent: Time,
+    /// When the host of a crashed coordinator last closed the uplink.
+    closed_at: Option<Time>,
+    /// False while that coordinator is considered dead.
     expects_report: bool,
+    /// Whether a timer for the next report is set.
+    has_timer: bool,
     /// The members that the active coordinator considers dead.
     reported_deaths: ReportedDeaths,
 }
@@ -80,7 +85,10 @@ impl Global {
             regions.push(Region {
                 last_coordinator: first_coordinator,
                 last_report_at: now,
+                newest_sent: now,
+                closed_at: None,
                 expects_report: true,
+                has_timer: true,
                 reported_deaths: ReportedDeaths::default(),
             });
         }
@@ -104,17 +112,40 @@ impl Global {
         sent: Time,
         report: Message,
     ) {
+        let region_index = config.region_of_coordinator(context.cluster(), coordinator);
+        // A report can be slower than the news that its sender has crashed.
+        let region = &self.regions[region_index];
+        let is_from_before_close = region.closed_at.is_some_and(|closed_at| sent < closed_at);
+        if !is_from_before_close {
+            self.hear_from(config, context, coordinator, sent);
+        }
+
+        for vote in self.regions[region_index].reported_deaths.apply(context, sent, report) {
+            self.adopt_and_vote(config, context, vote);
+        }
+    }
+
+    /// A report also serves as the heartbeat of its coordinator.
+    fn hear_from(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        coordinator: NodeId,
+        sent: Time,
+    ) {
         let now = context.now();
         let cluster = context.cluster();
         let region_index = config.region_of_coordinator(cluster, coordinator);
         let region = &mut self.regions[region_index];
         region.last_coordinator = coordinator;
         region.last_report_at = now;
+        region.newest_sent = region.newest_sent.max(sent);
+        region.expects_report = true;
         context.expect_report(region_index, now + config.uplink.interval);
 
         // A region has one timer. If that is set, it finds the new deadline when it expires.
-        if !region.expects_report {
-            region.expects_report = true;
+        if !region.has_timer {
+            region.has_timer = true;
             let deadline = context.end_of_wait(now, config.uplink.report_timeout());
             context.wake_at_true_time(
                 deadline.just_after(),
@@ -127,14 +158,9 @@ impl Global {
             *is_dead = false;
             context.trust(coordinator);
         }
-
-        for vote in region.reported_deaths.apply(context, sent, report) {
-            self.adopt_and_vote(config, context, vote);
-        }
     }
 
-    /// Considers the coordinator of a region dead if its report is late.
-    /// [`SilentRegion`] decides about the members of the region.
+    /// Gives up on a region if its report is late.
     pub(super) fn on_report_timeout(
         &mut self,
         config: &Hierarchical,
@@ -149,6 +175,38 @@ impl Global {
             return;
         }
 
+        region.has_timer = false;
+        self.give_up(config, context, region_index as usize);
+    }
+
+    /// With `on_disconnect`, a closed uplink has the same effect at once.
+    pub(super) fn on_uplink_closed(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        coordinator: NodeId,
+        closed_at: Time,
+    ) {
+        let region_index = config.region_of_coordinator(context.cluster(), coordinator);
+        let region = &mut self.regions[region_index];
+        // A standby has no uplink, and a later report means that the region is back.
+        if coordinator == region.last_coordinator && region.newest_sent <= closed_at {
+            region.closed_at = Some(closed_at);
+            self.give_up(config, context, region_index);
+        }
+    }
+
+    /// Considers the coordinator of a region dead. [`SilentRegion`] decides about its members.
+    fn give_up(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        region_index: usize,
+    ) {
+        let region = &mut self.regions[region_index];
+        if !region.expects_report {
+            return;
+        }
         region.expects_report = false;
         self.dead_coordinators[context.cluster().number(region.last_coordinator) as usize] = true;
         context.consider_dead(
@@ -159,7 +217,7 @@ impl Global {
         if config.silent_region == SilentRegion::Dead {
             // The silence counts as a report of all members. Later reports correct that.
             let members =
-                Vec::from_iter(config.members_by_region[region_index as usize].clone().map(NodeId));
+                Vec::from_iter(config.members_by_region[region_index].clone().map(NodeId));
             let complete = false;
             for vote in region.reported_deaths.apply_list(context.now(), &members, complete) {
                 self.adopt_and_vote(config, context, vote);

@@ -204,7 +204,7 @@ impl Prober {
             }
             // Only a node that watched the peer learns of this, so the peer is a subject. The rate
             // is fixed, because a scenario with this policy needs `Heartbeats::are_on_demand`.
-            ConnectionEvent::Closed(DisconnectPolicy::Probe) => {
+            ConnectionEvent::Closed(DisconnectPolicy::Probe, _) => {
                 self.send_probe(config, context, peer)
             }
             // A connection is only reopened after a late reply to a probe, so the peer is a

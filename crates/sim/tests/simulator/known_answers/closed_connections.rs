@@ -1,6 +1,9 @@
 //! Detection by closed connections: a process dies, its host closes the connections, and the
 //! observer is told after one latency, or later if the message is lost and sent again.
 
+use hbsim_test_support::project;
+use hbsim_test_support::runs::{first_run, read_with};
+
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Uniform};
 use super::experiment::{Experiment, between, crash, detection_times, runs, s, timeout_detector};
@@ -71,4 +74,25 @@ fn heartbeats_sent_before_the_crash_do_not_revoke_it() {
     let crashes = crash("each", &between(10.0, 20.0)) + CLOSES_CONNECTIONS;
     let times = detection_times(&experiment.run(100, &(runs(10, 0.0, 40.0) + TCP + &crashes)));
     assert!(times.iter().all(|time| *time <= 0.9), "{times:?}");
+}
+
+/// The coordinator reports every second, and is killed for 10 s. A message takes 1 ms.
+#[test]
+fn a_global_monitor_gives_up_a_coordinator_that_closes_its_uplink() {
+    let scenario = "cluster.nodes = 3
+        topology = { kind = 'hierarchical', groups = 1, silent_region = 'dead', phase = 'aligned' }
+        detector = { kind = 'timeout', timeout = '3s' }
+        network = { transport = 'tcp', on_disconnect = 'suspect' }
+        faults = [{ kind = 'crash', nodes = 'c-0-0', connections = 'refused', at = '20500ms', \
+            for = '10s' }]";
+    for (change, given_up_s) in [
+        ("seed=1", 20.501),
+        ("network.on_disconnect=ignore", 23.001),
+        ("faults.0.connections=time-out", 23.001),
+    ] {
+        let run = first_run(&read_with(scenario, project().into(), &[change]));
+        let (time, _) = run.outcome.first_false_positive.expect("the region is given up");
+        assert!((time.seconds() - given_up_s).abs() < 1e-6, "{change}: {time}");
+        assert_eq!((run.outcome.false_positives, run.outcome.stuck_down), (3, 0), "{change}");
+    }
 }
