@@ -226,3 +226,20 @@ fn the_worst_node_to_lose_agrees_with_plain_runs_without_each_role() {
         assert!((share - worst).abs() < 0.1, "{topology}: {share}, not {worst}");
     }
 }
+
+/// The hierarchy once seemed cheapest, because it alone sent no acknowledgements.
+#[test]
+fn no_topology_has_acknowledgements_if_one_cannot_have_them() {
+    for preset in ["mqtt", "zookeeper-session", "kafka-broker-kraft", "kubernetes-node"] {
+        let command = ["compare", preset, "--topologies", "centralized,hierarchical"];
+        let command = [&command[..], &["--nodes", "20", "--replications", "1"]].concat();
+
+        let answer = hbsim_ok(&command).stdout.replace('\n', " ");
+        assert!(answer.contains("so it is compared without topology.acknowledge"), "{answer}");
+
+        let csv = hbsim_ok(&[&command[..], &["--format", "csv"]].concat()).stdout;
+        let table = CsvTable::parse(&csv);
+        let messages = Vec::from_iter(table.rows().map(|row| row.number("messages_per_s")));
+        assert!(messages[0] < messages[1], "{preset}: {messages:?}");
+    }
+}
