@@ -61,6 +61,15 @@ pub(super) fn recorded_limit(scenario: &Scenario, fault: NodeFault) -> Option<(f
         .min_by(|(one, _), (other, _)| one.total_cmp(other))
 }
 
+/// The shortest detection time that can be promised, in seconds, if the real system can be slower
+/// than its model. The record comes with it.
+pub(super) fn recorded_detection(scenario: &Scenario) -> Option<(f64, RecordedHarm)> {
+    let mut records = scenario.samples.as_ref()?.harmful.iter();
+    let record = records.find(|harm| harm.fault == SampledFault::Crash)?;
+    let ratio = stated_timeout(scenario).seconds() / record.timeout.seconds();
+    Some((ratio * record.length.seconds(), *record))
+}
+
 /// A sentence without its full stop, if a goal depends on something that is not simulated.
 pub(super) fn reason_for_no_verdict(scenario: &Scenario, goals: &Goals) -> Option<String> {
     if goals.names_fault(NodeFault::Start) && scenario.restart_policy().is_none() {

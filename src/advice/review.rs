@@ -15,7 +15,7 @@ use hbsim_sim::scenario::{RecordedHarm, Scenario};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::evidence::recorded_limit;
+use super::evidence::{recorded_detection, recorded_limit};
 use super::goals::{Goals, Margin, SurvivalGoal};
 use super::node_fault::NodeFault;
 use super::trials::detection::{self, Detection};
@@ -311,9 +311,13 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         // The result will be compared with the goal, without and with its margin: 30 s and 24 s,
         // say. Trials are added while it is unclear on which side of these times the result lies.
         let thresholds = [1.0, 1.0 - self.goals.margin].map(|share| share * goal.limit.seconds());
-        self.cell(setting, effort, Cell::Detection(fault), |trials| {
+        let mut detection = self.cell(setting, effort, Cell::Detection(fault), |trials| {
             detection::measure(trials, fault, goal.detected_by, goal.statistic, &thresholds)
-        })
+        })?;
+        if let Some((time, _)) = recorded_detection(&setting.scenario_without_conditions) {
+            detection.time = detection.time.max(Bounds { low: 0.0, value: time, high: time });
+        }
+        Ok(detection)
     }
 
     fn is_harmless_up_to(

@@ -1,13 +1,12 @@
 //! The first sentences of the answer: the conclusion, what it gains, and what it costs.
 
-use hbsim_base::units::{
-    counted, format_seconds, percent, round_with, short_duration, short_number,
-};
+use hbsim_base::units::{counted, format_seconds, percent, round_with, short_duration};
 
 use super::Advice;
 use super::changes::changes_text;
 use super::figure::Figure;
 use super::table::{lacks_samples, shown_figures};
+use crate::advice::count::Count;
 use crate::advice::evidence::unmeasured_goals;
 use crate::advice::goals::{Goals, LOG_FACTOR};
 use crate::advice::node_fault::NodeFault;
@@ -36,6 +35,13 @@ pub(super) fn headline(advice: &Advice) -> String {
             changes_text(current, review),
             review.setting.warnings().join(", and ")
         )],
+        Conclusion::Harmful(review, count) => vec![format!(
+            "hbsim has found no advisable setting to {goals}. That is possible with {}, but it \
+             causes {} in {}, while your settings cause none.",
+            changes_text(current, review),
+            counted(count.false_positives.value, "false positive"),
+            short_duration(count.simulated_s)
+        )],
         Conclusion::NothingToSet => vec![format!(
             "Your settings are not shown to {goals}. hbsim knows no timeout that you could set \
              here, so it only reviews them."
@@ -48,6 +54,17 @@ pub(super) fn headline(advice: &Advice) -> String {
         }
     };
 
+    // Otherwise "meets the goal" would read as an all-clear.
+    let own_count = advice.count_before.as_ref().unwrap_or(&advice.count);
+    if own_count.false_positives.value > 0.0 {
+        let position = if advice.tuning.recommendation().is_some() { 0 } else { sentences.len() };
+        sentences.insert(position, own_false_positives(own_count));
+        if advice.count_before.is_some() {
+            let new = counted(advice.count.false_positives.value, "false positive");
+            sentences.push(format!("The new settings had {new} in that time."));
+        }
+    }
+
     let is_changed = matches!(conclusion, Conclusion::Change(_));
     let yours = if is_changed { "Your present settings" } else { "Your settings" };
     if let Some(breakdown) = current.breakdown {
@@ -56,7 +73,7 @@ pub(super) fn headline(advice: &Advice) -> String {
         sentences.push(format!("{yours} do not survive a replay of the logs."));
     }
     let needed = advice.scenario.needed_lines();
-    if !needed.is_empty() {
+    if !needed.is_empty() && !is_changed {
         sentences.push(format!("{yours} only take effect with {}.", list_text(&needed)));
     }
     let warnings = current.setting.warnings();
@@ -73,7 +90,6 @@ pub(super) fn headline(advice: &Advice) -> String {
     {
         sentences.push("This check cannot see a frozen process.".to_owned());
     }
-    sentences.extend(false_positives(advice));
     sentences.extend(advice.count.findings.iter().map(|finding| finding.sentence()));
     sentences.join(" ")
 }
@@ -104,9 +120,7 @@ fn stay(advice: &Advice, more_tolerant: Option<&Review>) -> Vec<String> {
 
     let survived = figure.clause(current);
     let mut sentences = vec![if advice.count.false_positives.value > 0.0 {
-        format!(
-            "Your settings meet {met}, but still cause false positives. With no other fault, {survived}."
-        )
+        format!("They still meet {met}: with no other fault, {survived}.")
     } else {
         format!(
             "hbsim does not reproduce a failure: with your settings, {survived}. That meets {met}. \
@@ -286,22 +300,12 @@ fn limits_of_promise(advice: &Advice, review: &Review) -> Vec<String> {
     sentences
 }
 
-fn false_positives(Advice { count, count_before, .. }: &Advice) -> Option<String> {
-    let before = count_before.as_ref().unwrap_or(count).false_positives.value;
-    let after = count.false_positives.value;
-    if before + after == 0.0 {
-        return None;
-    }
-
-    let mut text = format!(
-        "In {} with all faults of the scenario, your settings had {}",
+fn own_false_positives(count: &Count) -> String {
+    format!(
+        "In {} with all faults of the scenario, your settings had {}.",
         short_duration(count.simulated_s),
-        counted(before, "false positive")
-    );
-    if count_before.is_some() {
-        text += &format!(", and the new ones {}", short_number(after));
-    }
-    Some(text + ".")
+        counted(count.false_positives.value, "false positive")
+    )
 }
 
 pub(super) fn breakdown_text(advice: &Advice, breakdown: Breakdown) -> String {

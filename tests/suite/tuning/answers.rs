@@ -223,3 +223,70 @@ fn trials_allow_for_watchdogs_that_tick_at_different_times() {
         detector = { kind = 'misses', misses = 2, count_by = 'ticks' }";
     assert_answer(THREE_VOTES, "tune - --in quiet --detect mean<2.15s", 0, "Use ");
 }
+
+/// The series once mixed the defaults with the user's values, and pasted `inter 45ms` with `fall 1`.
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn the_series_begins_at_the_values_of_the_user() {
+    const HAPROXY: &str = "tune haproxy --nodes 3 --set option=httpchk";
+    const LIVENESS: &str = "tune kubernetes-liveness --nodes 3";
+    for (preset, options, expected) in [
+        (HAPROXY, "--set timeout_check=5s --detect 10s", "inter=1400ms and timeout check=1400ms."),
+        (HAPROXY, "--set timeout_check=2s --detect 6s", "inter=900ms and timeout check=900ms."),
+        (
+            HAPROXY,
+            "--set timeout_check=1s --survive slow=3s",
+            "inter=3500ms and timeout check=3500ms.",
+        ),
+        (HAPROXY, "--set inter=10s --survive pause=60s", "Use fall="),
+        (
+            LIVENESS,
+            "--set periodSeconds=30 --set timeoutSeconds=10 --detect 30s",
+            "timeoutSeconds=7.",
+        ),
+        (
+            LIVENESS,
+            "--set periodSeconds=60 --set timeoutSeconds=60 --survive stall=420s",
+            "Use failureThreshold=",
+        ),
+    ] {
+        assert_answer("", &format!("{preset} {options}"), 0, expected);
+    }
+}
+
+#[test]
+fn nothing_is_pasted_that_has_false_positives_where_the_user_has_none() {
+    let scenario = "cluster.nodes = 5\ntopology.kind = 'centralized'
+        detector = { kind = 'timeout', timeout = '20s' }
+        faults = [{ kind = 'pause', nodes = 'n0', every = '2m', for = '8s' }]";
+    assert_answer(scenario, "tune - --detect 6s", 1, "while your settings cause none.");
+    let own_count = "your settings had 4 false positives. Your settings meet the goal";
+    assert_answer(scenario, "tune - --detect 10s --set timeout=5s", 0, own_count);
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn promises_that_real_servers_have_refuted_are_gone() {
+    let mongodb = json_of("", "tune mongodb --nodes 3 --set electionTimeoutMillis=4500");
+    assert!(mongodb["current"]["detection"]["high"].as_f64() >= Some(5.175), "{mongodb}");
+    let keepalived = json_of("", "tune vrrp --nodes 2 --set advert_int=10");
+    assert!(keepalived["current"]["survives_pause_s"].as_f64() < Some(20.7), "{keepalived}");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn only_settings_that_stay_are_said_to_need_a_further_line() {
+    let output =
+        hbsim_with_input("", &["tune", "zookeeper-session", "--nodes", "3", "--survive", "40s"]);
+    assert!(output.stdout.contains("maxSessionTimeout") && !output.stdout.contains("only take"));
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn pasted_lines_can_be_given_back() {
+    let [follower, leader] = ["follower", "leader"]
+        .map(|role| format!("--set cluster.fault_detection.{role}_check.timeout"));
+    let tune = format!("tune elasticsearch --nodes 3 --detect 15s {follower}=3500ms {leader}");
+    assert_answer("", &format!("{tune}=3500ms"), 0, "Your settings meet the goal");
+    assert_answer("", &format!("{tune}=9s"), 1, "cannot tell");
+}

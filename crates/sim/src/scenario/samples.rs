@@ -9,19 +9,21 @@ hbsim_base::table! {
     pub struct Samples {
         /// The kinds of faults that were injected into the real system.
         pub faults: Vec<SampledFault> = required("[\"crash\", \"pause\"]"),
-        /// The faults that did harm although the model survives them.
+        /// The faults that did more harm than in the model.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         pub harmful: Vec<RecordedHarm> = default(Vec::new()),
     }
 }
 
 hbsim_base::table! {
-    /// A fault that has got a live node of the real system declared dead.
+    /// A fault that has got a live node of the real system declared dead, or a crash that it
+    /// detects later than the model.
     #[derive(Copy)]
     pub struct RecordedHarm {
         /// The kind of the harmful fault.
         pub fault: SampledFault = required("outage"),
-        /// How long the fault lasted, or what a delay added to a round trip.
+        /// How long the fault lasted, what a delay added to a round trip, or how long the detection
+        /// of a crash can take.
         pub length: Span = required("6s").above(0),
         /// The timeout that the real system had in the trial.
         pub timeout: Span = required("9s").above(0),
