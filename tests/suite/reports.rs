@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use hbsim::{ScenarioInput, Session};
 use hbsim_test_support::project;
 
-use crate::program::{hbsim, hbsim_ok, scratch, utf8};
+use crate::program::{hbsim, hbsim_ok, json_of, scratch, utf8};
 
 /// Twelve nodes of which one crashes, on a network that loses one of ten messages.
 const SMALL: &str = "name = 'small'\nabout = 'Is it small?'\nnotice = 'It is.'\nduration = '3m'\n\
@@ -427,5 +427,25 @@ fn each_chart_of_a_page_can_be_written_by_its_name_with_a_title_and_a_subtitle()
             assert!(!pictures.contains(&svg), "{command}: {name}");
             pictures.push(svg);
         }
+    }
+}
+
+/// The figure was once drawn from wrong opinions, of which a lease may have none, and gossip far more.
+#[test]
+fn the_figure_of_a_run_shows_all_false_positives() {
+    let folder = scratch("figure-of-run");
+    for options in
+        ["patroni --set loss=0.4", "gossip --nodes 30 --set timeout=2s --set duration=3m"]
+    {
+        let command = format!("run {options} --replications 3");
+        let count = json_of("", &command)[0]["false_positives"].as_f64().expect("a count");
+        assert!(count > 0.0, "{options}");
+
+        let file = folder.join("figure.svg");
+        let arguments = Vec::from_iter(command.split(' ').chain(["--report", utf8(&file)]));
+        hbsim_ok(&arguments);
+        let figure = fs::read_to_string(&file).expect("it was written");
+        assert!(figure.contains("false positives per "), "{options}");
+        fs::remove_file(file).expect("it exists");
     }
 }

@@ -1,4 +1,4 @@
-//! Data for charts that run records do not keep: single wrong opinions, and messages over time. It
+//! Data for charts that run records do not keep: false positives and messages over time. It
 //! is counted per time bin, so that its size does not depend on the number of events.
 //!
 //! For example, runs of 1 h get bins of 1 min, and the first bin adds up the first minute of all.
@@ -9,7 +9,7 @@ use hbsim_base::units::{Span, TimeRange};
 use hbsim_sim::results::{Cause, RunRecord, RunSink};
 use hbsim_sim::scenario::Scenario;
 
-/// Wrong opinions and messages of several runs per time bin.
+/// False positives and messages of several runs per time bin.
 pub(crate) struct ChartData {
     /// The length of a bin.
     pub(super) bin_width: Span,
@@ -17,8 +17,8 @@ pub(crate) struct ChartData {
     warmup: Span,
     /// The duration of a run.
     duration: Span,
-    /// The number of wrong opinions that began in each bin, by cause.
-    pub(super) wrong_opinions: Vec<[u64; Cause::ALL.len()]>,
+    /// The number of false positives that began in each bin, by cause.
+    pub(super) false_positives: Vec<[u64; Cause::ALL.len()]>,
     /// The messages of all runs by bin and kind; zero if they were not counted per second.
     pub(super) messages: Vec<Vec<u64>>,
 }
@@ -41,7 +41,7 @@ impl ChartData {
             bin_width,
             warmup: scenario.warmup,
             duration,
-            wrong_opinions: vec![[0; Cause::ALL.len()]; bin_count],
+            false_positives: vec![[0; Cause::ALL.len()]; bin_count],
             messages: vec![vec![0; scenario.topology.message_kinds().len()]; bin_count],
         }
     }
@@ -49,13 +49,13 @@ impl ChartData {
     /// The bin of a time since the start of the run.
     fn bin_at(&self, time: Span) -> usize {
         let bin = (time.nanos() / self.bin_width.nanos()) as usize;
-        bin.min(self.wrong_opinions.len() - 1)
+        bin.min(self.false_positives.len() - 1)
     }
 
     /// The bins after the warm-up, with their numbers, and with their start and end in seconds.
     pub(super) fn bins(&self) -> Vec<(usize, TimeRange)> {
         let mut bins = Vec::new();
-        for number in 0..self.wrong_opinions.len() {
+        for number in 0..self.false_positives.len() {
             let start = self.bin_width.times(number as u64);
             let from = start.max(self.warmup);
             let until = (start + self.bin_width).min(self.duration);
@@ -65,18 +65,13 @@ impl ChartData {
         }
         bins
     }
-
-    /// The number of wrong opinions whose start is known.
-    pub(super) fn wrong_opinion_count(&self) -> u64 {
-        self.wrong_opinions.iter().flatten().sum()
-    }
 }
 
 impl RunSink for ChartData {
     fn add(&mut self, record: &RunRecord) -> io::Result<()> {
-        for wrong_opinion in &record.outcome.wrong_opinions {
-            let bin = self.bin_at(wrong_opinion.start.since_start());
-            self.wrong_opinions[bin][wrong_opinion.cause as usize] += 1;
+        for (&(second, cause), count) in &record.outcome.false_positives_by_second {
+            let bin = self.bin_at(Span::from_secs(second));
+            self.false_positives[bin][cause as usize] += count;
         }
 
         for (second, counts) in (0..).zip(&record.traffic.by_second) {
