@@ -237,3 +237,10 @@ fn a_table_never_replaces_the_scenario() {
     assert!(output.stderr.contains("the scenario reads it"), "{}", output.stderr);
     assert_eq!(fs::read_to_string(&file).expect("the file exists"), scenario);
 }
+
+#[test]
+fn a_swept_rate_is_a_number() {
+    let sweep = "sweep first --set duration=2m --sweep clients.rate=10/s,120/m --replications 1";
+    let rows = crate::program::json_of("", sweep);
+    assert_eq!([&rows[0]["clients_rate_per_s"], &rows[1]["clients_rate_per_s"]], [10, 2]);
+}
