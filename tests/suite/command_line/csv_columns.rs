@@ -244,3 +244,18 @@ fn a_swept_rate_is_a_number() {
     let rows = crate::program::json_of("", sweep);
     assert_eq!([&rows[0]["clients_rate_per_s"], &rows[1]["clients_rate_per_s"]], [10, 2]);
 }
+
+#[test]
+fn a_table_begins_with_the_three_results_and_says_each_note_once() {
+    let sweep = "sweep gossip --nodes 20 --set duration=3m --replications 1 --sweep timeout=2s,3s";
+    let answer = |options: &str| {
+        let command = format!("{sweep} --all --format markdown{options}");
+        crate::program::hbsim_ok(&Vec::from_iter(command.split(' '))).stdout
+    };
+    let usual = answer("");
+    let heading = usual.lines().find(|line| line.starts_with('|')).expect("a table");
+    assert!(heading.find("messages per s") < heading.find("wrong opinions"), "{heading}");
+
+    let both = answer(" --show wrong_opinions_per_run,wrong_opinions_per_day");
+    assert_eq!(both.matches("A wrong opinion is the mistake").count(), 1, "{both}");
+}
