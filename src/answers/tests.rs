@@ -159,9 +159,9 @@ fn the_figure_has_a_panel_for_each_column_of_numbers() {
         "Mean detection time",
         "False positives per day",
         "Messages per s",
-        "Wrong opinions per day",
         "Bytes per s",
         "Busiest node: messages per s",
+        "Wrong opinions per day",
     ];
     for (axis, panels) in [
         // Neither has any false positives, and both have the same messages.

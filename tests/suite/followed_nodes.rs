@@ -141,10 +141,11 @@ fn above_500_nodes_a_table_marks_the_split_brain_as_a_lower_limit() {
         detector = { kind = 'timeout', timeout = '10s' }
         faults = [{ kind = 'partition', isolate = 'n0..n199', at = '10s', for = '20s' }]";
     for (nodes, is_sample) in [("500", false), ("501", true)] {
-        let sweep = ["sweep", "-", "--nodes", nodes, "--sweep", "timeout=10s,12s", "--all"];
+        let sweep =
+            ["sweep", "-", "--nodes", nodes, "--sweep", "timeout=10s,12s", "--format=markdown"];
         let answer = hbsim_with_input(scenario, &sweep).stdout;
         assert!(answer.contains("split brain"), "{answer}");
-        assert_eq!(answer.contains("at least"), is_sample, "{answer}");
+        assert_eq!(answer.contains("split brain per run, at least"), is_sample, "{answer}");
         assert_eq!(answer.contains("topology.follow=all"), is_sample, "{answer}");
     }
 }

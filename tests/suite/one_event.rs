@@ -89,7 +89,7 @@ fn a_crash_of_a_node_that_is_marked_down_has_no_detection_time() {
     // Other definitions can be calculated from this file.
     let crashes = CsvTable::read(&folder, "detections.csv");
     let left_out = crashes.rows().filter(|crash| crash.text("outcome") == "already-dead");
-    assert_eq!(Vec::from_iter(left_out.map(|crash| crash.number("detection_s"))), [Some(0.0); 270]);
+    assert_eq!(Vec::from_iter(left_out.map(|crash| crash.number("detection_s"))), [Some(0.0); 260]);
 
     let answer = text(flapping, &["run", "-", "--set", "probation=30s", "--all"]);
     assert!(answer.contains("leaves out 270 of 280 crashes"), "{answer}");

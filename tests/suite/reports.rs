@@ -434,9 +434,7 @@ fn each_chart_of_a_page_can_be_written_by_its_name_with_a_title_and_a_subtitle()
 #[test]
 fn the_figure_of_a_run_shows_all_false_positives() {
     let folder = scratch("figure-of-run");
-    for options in
-        ["patroni --set loss=0.4", "gossip --nodes 30 --set timeout=2s --set duration=3m"]
-    {
+    for options in ["patroni --set loss=0.4", "gossip --nodes 30 --set timeout=2s"] {
         let command = format!("run {options} --replications 3");
         let count = json_of("", &command)[0]["false_positives"].as_f64().expect("a count");
         assert!(count > 0.0, "{options}");

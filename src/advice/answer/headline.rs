@@ -55,13 +55,12 @@ pub(super) fn headline(advice: &Advice) -> String {
     };
 
     // Otherwise "meets the goal" would read as an all-clear.
-    let own_count = advice.count_before.as_ref().unwrap_or(&advice.count);
-    if own_count.false_positives.value > 0.0 {
-        let position = if advice.tuning.recommendation().is_some() { 0 } else { sentences.len() };
-        sentences.insert(position, own_false_positives(own_count));
+    let is_met = advice.tuning.recommendation().is_some();
+    if is_met && let Some(own) = own_false_positives(advice) {
+        sentences.insert(0, own);
         if advice.count_before.is_some() {
             let new = counted(advice.count.false_positives.value, "false positive");
-            sentences.push(format!("The new settings had {new} in that time."));
+            sentences.push(format!("In the same time, the new settings had {new}."));
         }
     }
 
@@ -89,6 +88,9 @@ pub(super) fn headline(advice: &Advice) -> String {
         && current.detection_by_fault[&NodeFault::Pause].undetected == 1.0
     {
         sentences.push("This check cannot see a frozen process.".to_owned());
+    }
+    if !is_met {
+        sentences.extend(own_false_positives(advice));
     }
     sentences.extend(advice.count.findings.iter().map(|finding| finding.sentence()));
     sentences.join(" ")
@@ -300,12 +302,16 @@ fn limits_of_promise(advice: &Advice, review: &Review) -> Vec<String> {
     sentences
 }
 
-fn own_false_positives(count: &Count) -> String {
-    format!(
+fn own_false_positives(Advice { count, count_before, .. }: &Advice) -> Option<String> {
+    let Count { false_positives, simulated_s, .. } = count_before.as_ref().unwrap_or(count);
+    if false_positives.value == 0.0 {
+        return None;
+    }
+    Some(format!(
         "In {} with all faults of the scenario, your settings had {}.",
-        short_duration(count.simulated_s),
-        counted(count.false_positives.value, "false positive")
-    )
+        short_duration(*simulated_s),
+        counted(false_positives.value, "false positive")
+    ))
 }
 
 pub(super) fn breakdown_text(advice: &Advice, breakdown: Breakdown) -> String {

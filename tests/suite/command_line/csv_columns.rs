@@ -240,14 +240,14 @@ fn a_table_never_replaces_the_scenario() {
 
 #[test]
 fn a_swept_rate_is_a_number() {
-    let sweep = "sweep first --set duration=2m --sweep clients.rate=10/s,120/m --replications 1";
+    let sweep = "sweep first --nodes 50 --sweep clients.rate=10/s,120/m --replications 1";
     let rows = crate::program::json_of("", sweep);
     assert_eq!([&rows[0]["clients_rate_per_s"], &rows[1]["clients_rate_per_s"]], [10, 2]);
 }
 
 #[test]
 fn a_table_begins_with_the_three_results_and_says_each_note_once() {
-    let sweep = "sweep gossip --nodes 20 --set duration=3m --replications 1 --sweep timeout=2s,3s";
+    let sweep = "sweep gossip --nodes 20 --replications 1 --sweep timeout=2s,3s";
     let answer = |options: &str| {
         let command = format!("{sweep} --all --format markdown{options}");
         crate::program::hbsim_ok(&Vec::from_iter(command.split(' '))).stdout

@@ -339,7 +339,7 @@ fn monitors_that_members_watch_send_heartbeats_to_all_of_them() {
         assert_eq!(monitor.recorder.take_output(), expected);
         assert_eq!(monitor.timer(5_000), "to n0: Heartbeat(0)\nto n1: Heartbeat(0)");
         let mut member = TestNode::start(config(), CLUSTER, N1, 0);
-        let expected = "watch m0\nwake at 0s and every 5s for Heartbeat(DueTime(Time(0)))";
+        let expected = "wake at 0s and every 5s for Heartbeat(DueTime(Time(0)))\nwatch m0";
         assert_eq!(member.recorder.take_output(), expected);
         assert_eq!(
             member.receive(5_010, m0, Message::Heartbeat(0)),
