@@ -92,7 +92,7 @@ fn a_crash_of_a_node_that_is_marked_down_has_no_detection_time() {
     assert_eq!(Vec::from_iter(left_out.map(|crash| crash.number("detection_s"))), [Some(0.0); 260]);
 
     let answer = text(flapping, &["run", "-", "--set", "probation=30s", "--all"]);
-    assert!(answer.contains("leaves out 270 of 280 crashes"), "{answer}");
+    assert!(answer.contains("leaves out 260 of 270 crashes"), "{answer}");
     assert!(!answer.contains("DISAGREES"), "{answer}");
 
     for (command, words) in [
