@@ -140,7 +140,7 @@ def simulate_traffic(program: Path, system: str, members: int) -> tuple[float, f
         options = [f"--nodes={members}", "--set=topology.groups=1", f"--set=duration={seconds}s", "--set=warmup=0s"]
         command = [str(program), "run", f"{HERE}/{system}.toml", "--quiet", *options, f"--out={folder}/out"]
         subprocess.run(command, check=True, capture_output=True)
-        sent = {row["kind"]: int(row["sent"]) for row in read_rows(Path(folder, "out/messages.csv"))}
+        sent = {row["kind"]: int(row["messages_sent"]) for row in read_rows(Path(folder, "out/messages.csv"))}
     return sent["heartbeat"] / seconds, sent["report"] / seconds
 
 
