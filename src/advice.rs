@@ -9,7 +9,8 @@
 //! - [`count`] has the false positives of plain runs, and [`answer`] puts all that into words.
 //!
 //! This folder is a leaf: only `commands/tune.rs` imports it, so no other command depends on it.
-//! `docs/internals/tuning.md` explains the method. Times are in seconds.
+//! It picks from one series, because varying each parameter alone would find odd settings, and miss
+//! those in which several values must move together. Times are in seconds.
 
 mod answer;
 mod choice;

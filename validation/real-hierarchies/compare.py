@@ -35,7 +35,7 @@ from trials import (
 
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[1]
-COLUMNS = ["system", "trial", "measure", "trials", "real", "simulated", "agrees", "easy", "predicted", "agreed"]
+COLUMNS = ["experiment", "measure", "metric", "trials", "real", "simulated", "agrees", "easy", "predicted", "agreed"]
 
 # Each group of one large run is a trial. The faults begin when the run has settled.
 SIMULATED_GROUPS, START_S = 800, 60
@@ -43,8 +43,8 @@ SIMULATED_GROUPS, START_S = 800, 60
 MAX_STALL_S = 0.2
 # The tolerances are those of the real servers. They were fixed before the measurement.
 STANDARD_ERRORS, SLACK_S, SLACK_OF_SHARE, PLAUSIBLE, SLACK_OF_TRAFFIC = 3, 0.05, 0.02, 0.001, 0.15
-# Almost any model gets a share right that is nearer than this to none or to all.
-EASY_SHARE = 0.1
+# Almost any model gets a share right that is so near to none or to all, or a detection that is so quick.
+EASY_SHARE, INSTANT_S = 0.05, 0.1
 
 # The system, the trial and the measure.
 Key = tuple[str, str, str]
@@ -177,11 +177,19 @@ def is_plausible(hits: int, trials: int, probability: float) -> bool:
     return sum(chances) >= PLAUSIBLE
 
 
-def is_easy(key: Key, predicted: float) -> bool:
-    """A row is hard if its trial has two faults, or if the predicted share is far from none and all."""
-    _, trial, measure = key
-    is_share = trial != "quiet" and not is_time(measure)
-    return "+" not in trial and not (is_share and EASY_SHARE <= predicted <= 1 - EASY_SHARE)
+def metric_of(measure: str) -> str:
+    """As for the real servers, "mean" is a mean detection time, and "share" that of the trials with a false positive."""
+    if measure.endswith(("knows", "given up after")):
+        return "mean"
+    if measure.startswith("evicted") or measure in ("live members down", "region given up"):
+        return "share"
+    return "other"
+
+
+def is_easy(metric: str, real: float, predicted: float) -> bool:
+    if metric == "share":
+        return max(real, predicted) <= EASY_SHARE or min(real, predicted) >= 1 - EASY_SHARE
+    return metric == "mean" and real <= INSTANT_S
 
 
 def comparison(program: Path, samples: Path) -> str:
@@ -198,10 +206,11 @@ def comparison(program: Path, samples: Path) -> str:
         if len(real) < (1 if row["trial"] == "quiet" else 2):
             continue
         predicted = Estimate(float(row["predicted"]), float(row["standard_error"] or 0))
-        cells = [statistic(row["measure"], real), simulated.value, agrees(key, real, simulated)]
-        cells += [is_easy(key, predicted.value), predicted.value, agrees(key, real, predicted)]
+        metric, measured = metric_of(row["measure"]), statistic(row["measure"], real)
+        cells = [measured, simulated.value, agrees(key, real, simulated)]
+        cells += [is_easy(metric, measured, predicted.value), predicted.value, agrees(key, real, predicted)]
         texts = [json.dumps(cell) if isinstance(cell, bool) else f"{cell:.3f}" for cell in cells]
-        writer.writerow([*key, len(real), *texts])
+        writer.writerow([f"{row['system']} {row['trial']}", row["measure"], metric, len(real), *texts])
     return table.getvalue()
 
 

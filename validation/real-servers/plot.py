@@ -77,6 +77,10 @@ def save(figure: Figure, name: str) -> None:
     figure.savefig(HERE.parents[1] / "docs/pictures" / name, dpi=120, metadata={"Software": None})
 
 
-comparisons = list(csv.DictReader((HERE / "comparison.csv").read_text().splitlines()))
-draw_predictions(comparisons)
-draw_presets(comparisons)
+def read_comparison(folder: Path) -> list[Row]:
+    return list(csv.DictReader((folder / "comparison.csv").read_text().splitlines()))
+
+
+servers = read_comparison(HERE)
+draw_predictions(servers + read_comparison(HERE.parent / "real-hierarchies"))
+draw_presets(servers)

@@ -25,7 +25,7 @@ enum Source {
 const COPY_PYTHON: &str = concat!("cp '", env!("CARGO_MANIFEST_DIR"), "'/examples/python/*.py .");
 
 /// Files that the commands in the documentation name and readers have.
-const FILES: [(&str, Source); 22] = [
+const FILES: [(&str, Source); 21] = [
     ("election.toml", Source::Project("examples/python/election.toml")),
     ("election.py", Source::Command(COPY_PYTHON)),
     ("9-heartbeats.toml", Source::Project("examples/python/9-heartbeats.toml")),
@@ -36,7 +36,6 @@ const FILES: [(&str, Source); 22] = [
     ("adaptive.py", Source::Command(COPY_PYTHON)),
     ("broker.toml", Source::Page("docs/guides/your-system.md")),
     ("cluster.toml", Source::Page("README.md")),
-    ("delay.toml", Source::Page("docs/guides/slow.md")),
     ("web.toml", Source::Page("docs/tutorial.md")),
     ("my.toml", Source::Command("hbsim new my.toml")),
     ("other.toml", Source::Command("hbsim show ties > other.toml")),

@@ -51,7 +51,7 @@ pub(super) struct Scores {
 
 impl Scores {
     pub(super) fn assert_documented(&self) {
-        for name in ["README.md", "CHANGELOG.md", "docs/reference/validation.md"] {
+        for name in ["README.md", "docs/reference/validation.md"] {
             let page =
                 fs::read_to_string(project().join(name)).expect("it exists").replace('\n', " ");
             let scores =
@@ -66,6 +66,7 @@ impl Scores {
 struct Row {
     metric: String,
     real: f64,
+    easy: bool,
     predicted: Option<f64>,
     agreed: Option<bool>,
 }
@@ -80,9 +81,17 @@ fn the_readme_states_the_error_of_the_predictions() {
     let mut instant = Score::default();
     let mut worst_for_instant = 0.0_f64;
     let mut false_positives = Score::default();
-    for Row { metric, real, predicted, agreed } in read_rows(&file("comparison.csv")) {
+    let servers: Vec<Row> = read_rows(&file("comparison.csv"));
+    let hierarchies: Vec<Row> =
+        read_rows(&project().join("validation/real-hierarchies/comparison.csv"));
+    let mut of_hierarchies = Score::default();
+    for row in &hierarchies {
+        of_hierarchies.count(row.agreed);
+    }
+
+    for Row { metric, real, easy, predicted, agreed } in servers.into_iter().chain(hierarchies) {
         let Some(predicted) = predicted else { continue };
-        if metric.starts_with("share") {
+        if metric.starts_with("share") && !easy {
             false_positives.count(agreed);
         } else if metric == "mean" && real <= INSTANT_S {
             instant.count(Some(predicted <= INSTANT_S));
@@ -101,13 +110,10 @@ fn the_readme_states_the_error_of_the_predictions() {
     for claim in [
         format!("{within_a_tenth} mean detection times were within 10 %"),
         format!("the median error was {median:.1} %"),
-        format!("the median error of a detection time was {median:.1} %"),
         format!("leaves out {} nearly instant detections", instant.all),
-        format!(
-            "got {} of them right, but for Ceph it said {worst_for_instant:.1} s",
-            instant.agree
-        ),
-        format!("{false_positives} predictions of how often a fault evicts a node"),
+        format!("got {} of them right, but was up to {worst_for_instant:.0} s late", instant.agree),
+        format!("{false_positives} predictions of an eviction rate held"),
+        format!("{of_hierarchies} predictions held"),
     ] {
         assert!(readme.contains(&claim), "README.md must say: {claim}");
     }

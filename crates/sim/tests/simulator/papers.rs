@@ -1,8 +1,7 @@
 //! Published experiments, repeated in hbsim. The scenarios in `tests/data/papers/` name their
 //! sources and assumptions.
 //!
-//! Each test writes one table of `docs/reference/validation.md`, and lists the rows that are known
-//! to disagree.
+//! Each test writes one table of the README there, and lists the rows that are known to disagree.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -68,7 +67,7 @@ impl Table {
         // The tests share the document.
         static DOCUMENT: std::sync::Mutex<()> = std::sync::Mutex::new(());
         let _lock = DOCUMENT.lock();
-        let path = project().join("docs/reference/validation.md");
+        let path = project().join("tests/data/papers/README.md");
         let page = fs::read_to_string(&path).expect("the document");
         let head = format!("| {heading} | published | hbsim | agrees |\n|---|---:|---:|---|\n");
         let (before, rest) = page.split_once(&head).expect(heading);
