@@ -62,7 +62,7 @@ def loss_jitter_bursts(lesson: SimpleNamespace) -> None:
     expect(at[3.02], about=78, within=4)
     expect((0.9 * 0.1**2 + 0.9 * 0.1**3) / 2 * 86_400, about=428, within=0.5)
 
-    burst = lesson.both[lesson.both.length == 3].iloc[0]
+    burst = lesson.bursty[lesson.bursty.length == 3].iloc[0]
     expect(100 * 3 / (3 + 90), about=3.2, within=0.05)
     expect(burst.false_positives_per_node_day, about=404, within=8)
     expect(lesson.independent.false_positives_per_node_day.item(), about=2.6, within=0.6)
@@ -70,7 +70,7 @@ def loss_jitter_bursts(lesson: SimpleNamespace) -> None:
     expect(
         burst.false_positives_per_node_day / lesson.independent.false_positives_per_node_day.item(), between=(120, 200)
     )
-    expect(lesson.both[lesson.both.length == 12].false_positives_per_node_day.iloc[0], between=(150, 250))
+    expect(lesson.bursty[lesson.bursty.length == 12].false_positives_per_node_day.iloc[0], between=(150, 250))
 
 
 def phi_or_timeout(lesson: SimpleNamespace) -> None:
@@ -81,12 +81,12 @@ def phi_or_timeout(lesson: SimpleNamespace) -> None:
     expect(8 * math.log(10), about=18.42, within=0.01)
 
     by = lesson.detectors.set_index("scenario")
-    expect(by.detection_s_mean["phi-normal"], about=1.08, within=0.05)
-    expect(by.false_positives_per_run["phi-normal"], about=1650, within=40)
-    expect(by.false_positives_per_run["timeout"], about=19, within=4)
-    expect(by.detection_s_mean["phi-exponential"], about=18, within=0.2)
-    expect(lesson.fixed.set_index("timeout_s").false_positives_per_run[1.5], about=1670, within=40)
-    expect(lesson.fixed.set_index("timeout_s").detection_s_mean[1.5], about=1.0, within=0.05)
+    for detection_s in by.detection_s_mean:
+        expect(detection_s, about=2.5, within=0.1)
+    expect(by.false_positives_per_day.min(), about=780, within=10)
+    expect(by.false_positives_per_day.max(), about=1140, within=10)
+    expect(by.false_positives_per_day["timeout"], about=980, within=10)
+    assert by.main_cause.str.startswith("pauses").all()
 
     rate = lesson.losses.set_index("loss").false_positives_per_node_day
     assert rate.notna().all(), "a point is missing from the chart"
@@ -94,7 +94,7 @@ def phi_or_timeout(lesson: SimpleNamespace) -> None:
     expect(86_400 * 0.98 / rate[0.02], about=52, within=2)
     expect(rate[0.1], about=272, within=20)
     expect(1 / (86_400 * 1e-8 * 365), about=3.2, within=0.1)
-    expect(lesson.losses.per_heartbeat.max() / 1e-8, between=(1e6, 3e6))
+    expect(rate[0.02] / (86_400 * 0.98) / 1e-8, between=(1e6, 3e6))
 
 
 def pauses_and_partitions(lesson: SimpleNamespace) -> None:
@@ -103,7 +103,7 @@ def pauses_and_partitions(lesson: SimpleNamespace) -> None:
     expect(lesson.probability * lesson.pauses_per_day, about=40.5, within=0.2)
     expect(lesson.rate, about=41, within=2.5)
 
-    by = lesson.grid.set_index(["mean_s", "timeout_s"]).false_positives_per_node_day
+    by = lesson.grid.set_index(["faults_0_for_mean_s", "timeout_s"]).false_positives_per_node_day
     expect(by[1, 3], about=25, within=3)
     expect(by[1, 5], about=2.75, within=0.9)
     expect(by[2, 5], about=32, within=3)

@@ -42,7 +42,7 @@ def test_a_repository_viewer_shows_the_charts_but_no_checks(path: Path) -> None:
     notebook = read(path)
     for cell in notebook.cells:
         if cell.cell_type == "code":
-            draws = re.search(r"titled\(|\.chart$|\.plot\(", cell.source) is not None
+            draws = re.search(r"plt\.|\.chart$|\.plot\(", cell.source) is not None
             images = [kind for output in cell.outputs for kind in output.get("data", {}) if kind.startswith("image/")]
             assert len(images) == int(draws), cell.source
     assert not re.search(r"\b(expect|assert)\b", source(notebook, "code"))
