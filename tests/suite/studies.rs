@@ -20,11 +20,6 @@ const UNPUBLISHED: [&str; 4] = ["manifest.toml", "records.bin", "runs.csv", "sce
 /// These take ten times as long as all others together, so only an exhaustive check repeats them.
 const LARGE: [&str; 2] = ["cluster-size", "topologies"];
 
-/// Whether a file shows or explains the results, and so is not written by the command.
-fn is_presentation(name: &str) -> bool {
-    name == "README.md" || name.ends_with(".png")
-}
-
 /// The folders of the studies with their commands.
 fn studies() -> Vec<(String, String)> {
     let page = fs::read_to_string(project().join("results/README.md")).expect("the document");
@@ -63,7 +58,6 @@ fn files_in(folder: &Path) -> Vec<String> {
     names.retain(|name| {
         !UNPUBLISHED.iter().any(|unpublished| Path::new(name).starts_with(unpublished))
     });
-    names.retain(|name| !is_presentation(name));
     names.sort_unstable();
     names
 }
@@ -112,6 +106,10 @@ fn studies_are_up_to_date() {
                 .iter()
                 .filter_map(|file| difference_of_files(&published.join(file), &current.join(file))),
         );
+        if command.contains("--report") {
+            let [published, current] = [&published, &current].map(|one| one.with_extension("svg"));
+            outdated.extend(difference_of_files(&published, &current));
+        }
         let deleted = files_in(&published).into_iter().filter(|file| !files.contains(file));
         outdated.extend(deleted.map(|file| format!("`{command}` does not write {file}")));
     }
