@@ -472,6 +472,14 @@ const CLAIMS: Record<string, Claim[]> = {
       },
     ],
     [
+      "then the hierarchy evicts those nodes, too",
+      async (_, at) => {
+        const { scenario } = (await at({ fault: "cut-off" })).runs.at(-1) as Run;
+        const givesUp = await runOf(withSettings(scenario, ["topology.silent_region=dead"]), ask);
+        expect(number(givesUp.recording.metrics, "false_positives")).toBeGreaterThanOrEqual(39);
+      },
+    ],
+    [
       "The stopwatches start with the crash",
       (cases) => {
         for (const run of cases.flatMap(({ runs }) => runs)) {
