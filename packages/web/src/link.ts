@@ -8,7 +8,7 @@ export type Screen = (typeof SCREENS)[number];
 
 /** The keys of a link with one value. It is empty where the link has none. */
 const KEYS = [
-  ...["figure", "answer", "at", "scenario", "nodes", "seed", "in", "t", "window", "tab"],
+  ...["figure", "answer", "at", "scenario", "case", "nodes", "seed", "in", "t", "window", "tab"],
   ...["detect", "survive", "fault", "embed", "engine"],
 ] as const;
 const INTEGERS: Key[] = ["nodes", "seed", "engine"];

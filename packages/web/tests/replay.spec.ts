@@ -128,7 +128,7 @@ test("a coordinator's lane calls a node dead when the picture does", async ({ pa
 
 test("an exercise is graded while it is edited, keeps its task, and gives its lesson", async ({ page }) => {
   await open(page, "#/explore?scenario=2-gc-pauses");
-  await expect(page.locator(".fresh .grade tr", { hasText: "✗" })).toContainText("false_positives_per_day");
+  await expect(page.locator(".fresh .grade tr", { hasText: "✗" })).toContainText("false positives per day");
   await page.getByLabel("The scenario as TOML").getByText('"3s"').click();
   for (const key of ["End", "ArrowLeft", "ArrowLeft", "Backspace", "9"]) await page.keyboard.press(key);
   await expect(page.locator(".fresh .grade")).toContainText(/^All goals are met.*Next: 3-flapping$/);
@@ -154,6 +154,26 @@ for (const scenario of ["lossy-network", "split-brain", "1-packet-loss", "3-flap
     await expect(page.getByRole("slider").last()).toBeInViewport();
   });
 }
+
+for (const scenario of ["split-brain", "1-packet-loss"]) {
+  test(`a laptop shows the text and the replay of ${scenario} without scrolling`, async ({ page }) => {
+    await open(page, `#/explore?scenario=${scenario}`);
+    await resize(page, { width: 1366, height: 768 });
+    await expect(answer(page)).toBeVisible();
+    await expect(page.locator(".notes")).toBeInViewport({ ratio: 1 });
+    await expect(page.locator(".cluster")).toBeInViewport({ ratio: 0.9 });
+  });
+}
+
+test("a lesson has a switch for its cases, and the link keeps the choice", async ({ page }) => {
+  await open(page, "#/explore?scenario=split-brain");
+  await expect(page.getByRole("button", { name: "no quorum" })).toHaveAttribute("aria-pressed", "true");
+  await expect(answer(page)).toContainText("5 times");
+  await page.getByRole("button", { name: "quorum of 3" }).click();
+  await expect(answer(page)).toContainText("2 times");
+  await page.reload();
+  await expect(answer(page)).toContainText("2 times");
+});
 
 test("no button of a built-in scenario gives an error", async ({ page }) => {
   test.slow();

@@ -125,6 +125,12 @@ export interface Parameter {
   text: string;
 }
 
+export interface Case {
+  name: string;
+  /** Together with `sweep={}`, these changes give a scenario that is only this case. */
+  set: Assignment[];
+}
+
 export interface Description {
   engine: number;
   about: string;
@@ -134,8 +140,8 @@ export interface Description {
   evidence: string;
   nodes: number;
   swept: string[];
-  /** The names of its cases, if nothing else is swept. A run and a replay take the first. */
-  cases: string[];
+  /** Its cases, if nothing else is swept. */
+  cases: Case[];
   faults: number;
   messages: number;
   first_cell_messages: number;
