@@ -48,7 +48,7 @@ struct Settings {
     topology: Topology,
     /// The time between two heartbeats of a node.
     interval: Duration,
-    /// Each machine sends its first heartbeat at a random time up to this one.
+    /// Each machine has its first tick at a random time up to this one.
     first_heartbeat_within: Duration,
     /// How long a node may be silent before an observer considers it dead.
     timeout: Duration,
@@ -165,6 +165,7 @@ fn example_cluster(topology: Topology) -> Settings {
         loss: 0.01,
         crashes,
         pauses,
+        // Ten nodes are cut off for longer than the timeout, which causes most false positives.
         partition: Partition { isolated: 0..10, during: seconds(900.0)..seconds(906.0) },
     }
 }
@@ -325,7 +326,8 @@ impl<'a> Simulation<'a> {
         let machine = &mut self.machines[me];
         if machine.paused_until.is_some() {
             // However many ticks a machine misses, it only makes up for one.
-            if action != Action::Tick || !machine.backlog.contains(&action) {
+            let is_further_tick = action == Action::Tick && machine.backlog.contains(&action);
+            if !is_further_tick {
                 machine.backlog.push(action);
             }
             return;
@@ -339,6 +341,7 @@ impl<'a> Simulation<'a> {
 
     fn resume(&mut self, me: Id) {
         let machine = &mut self.machines[me];
+        // Another pause may have begun meanwhile, and last longer.
         if machine.paused_until != Some(self.now) {
             return;
         }
@@ -420,6 +423,7 @@ impl Simulation<'_> {
     fn receive(&mut self, me: Id, from: Id, message: Message) {
         match message {
             Message::Heartbeat { number } => self.hear_of(me, from, number),
+            // The reply is a heartbeat with the number of its probe.
             Message::Probe { number } => self.send(me, from, Message::Heartbeat { number }),
             Message::Gossip { numbers } => {
                 for (node, number) in numbers.into_iter().enumerate() {
@@ -466,7 +470,8 @@ impl Simulation<'_> {
     /// Gives up on the nodes that have been silent for too long. The observer only sees the
     /// silence, and never its reason. That is why no timeout can rule out false positives.
     fn check_timeouts(&mut self, observer: Id) {
-        // Heartbeats only postpone deadlines, so nothing can expire before the earliest of them.
+        // Heartbeats only postpone deadlines, so nothing can expire before the earliest of them. A
+        // node that comes back from the dead gets a whole timeout, so it cannot be earlier.
         let mut next_check = self.now + self.settings.timeout;
         for node in self.settings.observed_by(observer) {
             let deadline = self.machines[observer].beliefs[node].last_heard + self.settings.timeout;
@@ -538,6 +543,7 @@ impl Simulation<'_> {
     }
 
     fn score_opinion(&mut self, node: Id, considers_dead: bool) {
+        // Each observer counts, so in a hierarchy both the coordinator and the monitor do.
         if considers_dead && self.machines[node].crashed_at.is_none() {
             self.results.wrong_opinions += 1;
         }
