@@ -275,6 +275,15 @@ fn promises_that_real_servers_have_refuted_are_gone() {
 
 #[test]
 #[ignore = "long: run by .ci/all"]
+fn advice_for_keepalived_names_the_version_for_which_it_holds() {
+    let from_version_3 = "tune vrrp --nodes 2 --set advert_int=0.5 --survive 10s --detect 20s";
+    assert_answer("", from_version_3, 0, "advert_int 6 version 2");
+    let from_version_2 = "tune vrrp --nodes 2 --set advert_int=10 --set version=2 --detect 40s";
+    assert_answer("", from_version_2, 0, "meet the goal");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
 fn only_settings_that_stay_are_said_to_need_a_further_line() {
     let output =
         hbsim_with_input("", &["tune", "zookeeper-session", "--nodes", "3", "--survive", "40s"]);
