@@ -6,9 +6,9 @@ pub use hbsim_engine::faults::{FaultConfig, Replay, plan_all};
 pub use hbsim_engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 pub use hbsim_engine::network::{Network, Partitions};
 pub use hbsim_engine::protocol::{
-    Authority, Capacity, Cluster, Degradation, DegradedLinks, ElectionRole, FaultEffect,
-    FaultEvent, FaultTarget, NodeId, NodeRole, Opinion, Pair, PauseScope, Random, RandomPurpose,
-    RandomStreams, Watches, mix,
+    Authority, Capacity, Cluster, Degradation, DegradedLinks, DisconnectPolicy, ElectionRole,
+    FaultEffect, FaultEvent, FaultTarget, NodeId, NodeRole, Opinion, Pair, PauseScope, Random,
+    RandomPurpose, RandomStreams, Watches, mix,
 };
 pub use hbsim_engine::simulation::RestartPolicy;
 pub use hbsim_engine::topologies::{DetectionModel, Own, SilentRegion, TopologyConfig};

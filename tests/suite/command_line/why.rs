@@ -232,6 +232,12 @@ fn an_explanation_allows_for_a_second_circumstance() {
             "{kind='crash',nodes='n1',at='1m'},{kind='partition',isolate='n2..n3',at='1m',for='70s'}",
             "the election, which needs a majority",
         ),
+        (
+            "which-topology --nodes=9 --set=topology=hierarchical --set=silent_region=dead \
+             --set=transport=tcp --set=on_disconnect=suspect",
+            "{kind='crash',nodes='coordinators',connections='refused',at='1m',for='20s'}",
+            "closed the uplink",
+        ),
         ("paused-lease-holder", "{kind='crash',nodes='n1',at='1m'}", "n1 did not lead"),
         (
             "gc-pauses --nodes=1 --set=timeout=3s",
