@@ -235,7 +235,8 @@ fn no_topology_has_acknowledgements_if_one_cannot_have_them() {
         let command = [&command[..], &["--nodes", "20", "--replications", "1"]].concat();
 
         let answer = hbsim_ok(&command).stdout.replace('\n', " ");
-        assert!(answer.contains("so it is compared without topology.acknowledge"), "{answer}");
+        assert!(answer.contains("all are compared without topology.acknowledge"), "{answer}");
+        assert!(!answer.contains("is your setting"), "{answer}");
 
         let csv = hbsim_ok(&[&command[..], &["--format", "csv"]].concat()).stdout;
         let table = CsvTable::parse(&csv);
