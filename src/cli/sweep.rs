@@ -18,11 +18,11 @@ pub(super) struct SweepArguments {
     /// the sweep of the file, or else intervals and timeouts around its own]
     #[arg(long = "sweep", value_name = "PATH=VALUES")]
     sweeps: Vec<String>,
-    /// Only simulate cells that match this condition: 'timeout >= 2 * interval';
+    /// Only simulate settings that match this condition: 'timeout >= 2 * interval';
     /// can be repeated
     #[arg(long = "where", value_name = "CONDITION")]
     filters: Vec<String>,
-    /// Only list the cells, and estimate their messages and memory
+    /// Only list the settings, and estimate their messages and memory
     #[arg(long, conflicts_with = "report")]
     dry_run: bool,
     #[command(flatten)]

@@ -13,7 +13,7 @@ use crate::commands::{DetectionGoal, Job, Request, Session, SurvivalGoal};
 #[command(
     after_help = "Without goals, the current settings are reviewed. Without --in, they are judged \
         in a cloud zone.",
-    mut_arg("all", |all| all.help("Also print the limits of the answer, and a command for a longer count")),
+    mut_arg("all", |all| all.help("Also print what the model leaves out, and a command that counts false positives")),
     mut_arg("all_columns", |all_columns| all_columns.hide(true)),
     mut_arg("show", |show| show.hide(true)),
     mut_arg("detections", |detections| detections.hide(true))
@@ -26,7 +26,7 @@ pub(super) struct TuneArguments {
     detect: Option<DetectionGoal>,
     /// A fault of one node that must do no harm: 60s, or only 'stall 7m' (the application),
     /// 'pause 30s' (the whole process), 'outage 10s' (the network), 'slow 3s' (every round trip)
-    /// or 'start 45s'
+    /// or 'start 45s' (a slow start)
     #[arg(long, value_name = "GOAL")]
     survive: Option<SurvivalGoal>,
     #[command(flatten)]
