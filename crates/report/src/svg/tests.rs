@@ -128,8 +128,8 @@ fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Ch
     };
     let mut charts = Vec::from(drawings.map(chart));
     // Curves, stacked bars and bars can also be panels.
-    for panel in charts[..3].to_vec() {
-        charts.push(chart(Drawing::Panels { panels: vec![panel; 4] }));
+    for index in 0..3 {
+        charts.push(chart(Drawing::Panels { panels: vec![charts[index].clone(); 4] }));
     }
     charts
 }
