@@ -366,7 +366,9 @@ const CLAIMS: Record<string, Claim[]> = {
       (cases) => {
         for (const [smallest, largest] of linesAlong("fanout", cases).map(endsOf)) {
           expectRising([largest, smallest].map(({ recording }) => spreadOf(recording).points.at(-1)?.[0] ?? 0));
-          expect(largest.metrics.messages_sent_per_run).toBeGreaterThan(number(smallest.metrics, "messages_sent_per_run"));
+          expect(largest.metrics.messages_sent_per_run).toBeGreaterThan(
+            number(smallest.metrics, "messages_sent_per_run"),
+          );
         }
       },
     ],

@@ -15,9 +15,12 @@ export const partition: Figure = {
     timeouts([3, 6, 9, 12, 15], 3),
     choice("quorum", "who decides", { 1: ["any node"], 3: ["a quorum of three", "topology.quorum=3"] }),
   ],
-  simulate: oneRun({ speed: 1.5, still: 15.5 }, ({ metrics: { false_positives = 0, split_brain_s_per_run: split } }) => {
-    return `The partition causes ${counted(false_positives, "false positive")}. ${split ? `The split brain lasts ${duration(split)}.` : "There is no split brain."}`;
-  }),
+  simulate: oneRun(
+    { speed: 1.5, still: 15.5 },
+    ({ metrics: { false_positives = 0, split_brain_s_per_run: split } }) => {
+      return `The partition causes ${counted(false_positives, "false positive")}. ${split ? `The split brain lasts ${duration(split)}.` : "There is no split brain."}`;
+    },
+  ),
 };
 
 export const monitor: Figure = {
