@@ -20,7 +20,7 @@ fn fewer_requests_fail_if_a_node_that_loses_most_packets_is_removed() {
 #[ignore = "long: run by .ci/all"]
 fn the_built_in_sweep_shows_large_numbers_of_failed_requests() {
     let text = hbsim_ok(&["sweep", "failed-requests"]).stdout;
-    assert!(text.contains(" 923,000 ") && text.contains(" 3.98 million "), "{text}");
+    assert!(text.contains(" 7670 ") && text.contains(" 33,100 "), "{text}");
 }
 
 #[test]

@@ -92,7 +92,7 @@ fn run_and_why_give_the_same_reason_in_generated_scenarios() {
     let reasons = for_each_scenario(slice(100, MANY), with_crashes, |generated| {
         let scenario = generated.text();
         let folder = scratch(&format!("reasons-{}", generated.seed()));
-        let answer = text(&scenario, &format!("run - --out {}", utf8(&folder)));
+        let answer = text(&scenario, &format!("run - --all-columns --out {}", utf8(&folder)));
         let undetected = CsvTable::read(&folder, "summary.csv").first().number("undetected");
 
         let crashes = CsvTable::read(&folder, "detections.csv");

@@ -199,8 +199,8 @@ fn report_of_a_search() {
     assert_in_order(
         &page,
         &[
-            "Your settings meet the goal",
             "false positives",
+            "Your settings meet the goal",
             "survives",
             "How soon is a failure detected",
         ],

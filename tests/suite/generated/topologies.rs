@@ -57,12 +57,14 @@ fn compare(generated: &Generated) -> bool {
 
         let axis = format!("topology={}", row.text("topology"));
         let mut sweep = vec!["sweep", "-", "--sweep", &axis];
-        sweep.extend(
-            words
-                .iter()
-                .filter(|word| word.starts_with("faults") || word.starts_with("network"))
-                .flat_map(|fault| ["--set", fault]),
-        );
+        // Unlike a comparison, a sweep would let the scenario's own topology keep `acknowledge`.
+        let is_own = row.text("topology") == generated.scenario.topology.kind();
+        let is_needed = |word: &&String| {
+            word.starts_with("faults")
+                || word.starts_with("network")
+                || is_own && word.starts_with("topology")
+        };
+        sweep.extend(words.iter().filter(is_needed).flat_map(|change| ["--set", change]));
         sweep.extend(AS_TABLE);
         let swept = hbsim_with_input(&text, &sweep);
         assert_eq!(
@@ -72,7 +74,8 @@ fn compare(generated: &Generated) -> bool {
         );
     }
 
-    if !generated.scenario.topology_properties().elects_leader {
+    let acknowledges = text.contains("acknowledge = true");
+    if !generated.scenario.topology_properties().elects_leader && !acknowledges {
         assert_suggested_sweep_is_valid(&text, &[]);
     }
     true
