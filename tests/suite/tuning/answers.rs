@@ -236,13 +236,13 @@ fn the_series_begins_at_the_values_of_the_user() {
         (
             HAPROXY,
             "--set timeout_check=1s --survive slow=3s",
-            "inter=3500ms and timeout check=3500ms.",
+            "inter=3400ms and timeout check=3400ms.",
         ),
         (HAPROXY, "--set inter=10s --survive pause=60s", "Use fall="),
         (
             LIVENESS,
             "--set periodSeconds=30 --set timeoutSeconds=10 --detect 30s",
-            "timeoutSeconds=7.",
+            "periodSeconds=6 and timeoutSeconds=6.",
         ),
         (
             LIVENESS,

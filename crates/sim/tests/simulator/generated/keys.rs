@@ -11,13 +11,14 @@ use serde_json::Value;
 const SEEDS: u64 = 2_000;
 
 /// Keys and words that change no run.
-const WITHOUT_EFFECT: [&str; 17] = [
+const WITHOUT_EFFECT: [&str; 18] = [
     // All faults share the keys for their timing, but a surge has no nodes, and rejects this one.
     "FaultConfig(surge).stagger",
     "Scenario.name",
     "Scenario.about",
     "Scenario.notice",
     "Scenario.try",
+    "Scenario.also_show",
     "Scenario.evidence",
     "Scenario.samples",
     "Scenario.replications",
