@@ -43,7 +43,7 @@ use code_block::{CodeBlock, Command, Page};
 use command_folder::{CommandFolder, OutputCache};
 
 /// The start of each command that is not run, and the reason.
-const NOT_RUN: [(&str, &str); 14] = [
+const NOT_RUN: [(&str, &str); 15] = [
     ("packages/web/", "a step of .ci/web"),
     ("HBSIM_PLAYGROUND=", "needs the page, which .ci/web builds"),
     (".ci/", "runs this test, or takes many minutes"),
@@ -60,6 +60,7 @@ const NOT_RUN: [(&str, &str); 14] = [
     ("cargo test", "runs this test"),
     ("SNAPSHOTS=", "changes stored results"),
     ("cargo run --release --manifest-path benches/", "takes minutes; a step of .ci/all"),
+    ("cargo run --release --package hbsim-plain", "is not hbsim, and has tests of its own"),
     ("results/", "studies.rs runs the commands that write there"),
 ];
 

@@ -137,6 +137,6 @@ fn the_start_of_a_run_is_no_daily_rate() {
 
         let sweep = ["sweep", "-", "--sweep", "warmup=0s,5m"];
         let table = hbsim_with_input(&scenario, &sweep).stdout;
-        assert!(table.contains("With warmup 0s, further false positives at the start"), "{table}");
+        assert!(table.contains("With warmup 0s, false positives before the first"), "{table}");
     }
 }
