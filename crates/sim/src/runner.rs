@@ -14,7 +14,7 @@ pub use hbsim_engine::simulation::RunDetails;
 
 pub use execute::{Runner, lock, on_threads};
 pub use journal::{Journal, JournalHeader, RunId, StoredJournal, encode_block, missing_runs};
-pub use memory::{available_memory, free_address_space};
+pub use memory::available_memory;
 pub(crate) use plan::WorkUnit;
 pub use plan::{Plan, Row};
 pub use plausibility::is_plausible;

@@ -13,10 +13,6 @@ pub fn available_memory() -> f64 {
 }
 
 /// The bytes that `ulimit -v` still allows, if it sets a limit.
-pub fn free_address_space() -> Option<f64> {
-    free_address_space_in(Path::new("/"))
-}
-
 fn free_address_space_in(root: &Path) -> Option<f64> {
     let read = |path: &str| fs::read_to_string(root.join(path)).unwrap_or_default();
     let limit = number_after("Max address space", &read("proc/self/limits"))?;
