@@ -246,7 +246,8 @@ fn false_suspicions_and_messages_of_one_round() {
             aligned: true,
             ..Group::default()
         };
-        let records = group.run(&runs(RUNS, 0.0, 1.0));
+        // A run leaves out its last instant, so it must end just after the round.
+        let records = group.run(&runs(RUNS, 0.0, 1.000_001));
         let sum = |of: fn(&RunRecord) -> u64| records.iter().map(of).sum::<u64>() as usize;
         let reported_by_others =
             sum(|run| run.outcome.wrong_opinions_by_cause[Cause::ReportedByOther as usize]);
