@@ -184,7 +184,7 @@ const CLAIMS: Record<string, Claim[]> = {
       "With the shortest timeout, even a lost message is enough",
       ([shortest]) => {
         for (const cause of ["loss", "pause", "partition"])
-          expect(shortest?.metrics[`wrong_opinions_${cause}`], cause).toBeGreaterThan(0);
+          expect(shortest?.metrics[`wrong_opinions_${cause}_per_run`], cause).toBeGreaterThan(0);
       },
     ],
     [
