@@ -93,8 +93,13 @@ pub fn worst_burst(scenario: &Scenario) -> Option<(String, u32)> {
 }
 
 /// With `silent_region = "dead"`: the size of the largest region, and how long it may be silent.
+/// On a perfect network, only faults silence a region, and [`evictions`] has those.
 fn region_that_one_verdict_evicts(scenario: &Scenario) -> Option<(u32, Span)> {
     let TopologyConfig::Hierarchical(hierarchy) = &scenario.topology else { return None };
+    let is_degraded = scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::Degrade(_)));
+    if !scenario.network.can_lose_messages() && !is_degraded {
+        return None;
+    }
     Some((largest_region(scenario), hierarchy.region_timeout()?))
 }
 
