@@ -138,7 +138,9 @@ def simulate(program: Path, model: Model, experiment: Experiment) -> Iterator[Ru
                 for column in ("detection_first_s", "detection_all_s")
             )
             size = float(row["bytes_per_s"]) * experiment.seconds
-            yield Run(wrong, int(row["wrong_opinions_per_run"]), first, last, int(row["messages_sent_per_run"]), size, row)
+            yield Run(
+                wrong, int(row["wrong_opinions_per_run"]), first, last, int(row["messages_sent_per_run"]), size, row
+            )
 
 
 def run_harness(program: Path, experiment: Experiment, seed: int) -> Run:
