@@ -113,7 +113,7 @@ def test_a_dictionary_is_the_same_as_a_file_in_the_current_folder(folder: Path) 
     both = hbsim.compare(scenario, scenario | {"name": "other", "seed": 1})
     assert list(both.scenario) == ["scenario", "other"]
     row = hbsim.compare(scenario, topologies="pull", all_columns=True).iloc[0]
-    assert row.digest in command_line(*shlex.split(row.command)[1:])
+    assert row.digest in command_line(*shlex.split(row.command)[1:], "--all")
 
 
 def test_the_changes_of_a_dictionary_find_files_in_the_current_folder(folder: Path) -> None:
