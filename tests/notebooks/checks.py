@@ -109,6 +109,7 @@ def pauses_and_partitions(lesson: SimpleNamespace) -> None:
     expect(by[2, 5], about=32, within=3)
     expect(by[2, 5] / by[1, 5], between=(8, 16))
 
+    assert "118 pauses" in lesson.hbsim.run("measured-pauses").text
     by = lesson.log.set_index("timeout_s").false_positives_per_node_day
     expect(by[1.0], about=82, within=5)
     expect(by[0.6], about=by[1.0], within=5)
@@ -161,6 +162,7 @@ def answers(lesson: SimpleNamespace) -> None:
     expect(rate("more_loss"), about=77.8, within=4)
     expect(0.9 * 0.1**5 * 86_400, about=0.78, within=0.01)
     expect(rate("longer_timeout"), between=(0.4, 1.2))
+    expect(lesson.pareto.timeout_s.item(), about=1.5)
     expect(rate("pareto"), about=48, within=4)
     expect(rate("log_normal"), about=2.2, within=0.7)
     expect(rate("pareto") / rate("log_normal"), about=22, within=8)
