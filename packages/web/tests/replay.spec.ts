@@ -144,12 +144,15 @@ test("an exercise only has sliders for the keys of its task", async ({ page }) =
   await expect(page.getByRole("slider", { name: /interval|packet loss/ })).toHaveCount(0);
 });
 
+/** An exercise has its goals in the place of a headline. */
+const ANSWER_OR_GOALS = ".fresh :is(.answer, .grade table)";
+
 for (const scenario of ["lossy-network", "split-brain", "1-packet-loss", "3-flapping"]) {
   test(`a laptop shows Play and the sliders of ${scenario} without scrolling`, async ({ page }) => {
     await open(page, `#/explore?scenario=${scenario}`);
     // A screen of 768 pixels, less the bars of the browser.
     await resize(page, { width: 1366, height: 650 });
-    await expect(answer(page)).toBeVisible();
+    await expect(page.locator(ANSWER_OR_GOALS)).toBeVisible();
     await expect(page.getByRole("button", { name: "Play", exact: true })).toBeInViewport();
     await expect(page.getByRole("slider").last()).toBeInViewport();
   });
@@ -159,7 +162,7 @@ for (const scenario of ["split-brain", "1-packet-loss"]) {
   test(`a laptop shows the text and the replay of ${scenario} without scrolling`, async ({ page }) => {
     await open(page, `#/explore?scenario=${scenario}`);
     await resize(page, { width: 1366, height: 768 });
-    await expect(answer(page)).toBeVisible();
+    await expect(page.locator(ANSWER_OR_GOALS)).toBeVisible();
     await expect(page.locator(".notes")).toBeInViewport({ ratio: 1 });
     await expect(page.locator(".cluster")).toBeInViewport({ ratio: 0.9 });
   });

@@ -58,7 +58,9 @@ async function checkReports(page: Page, command: string, scanned: ViewName) {
     await expect(page.getByRole("img")).toHaveCount(await page.locator("figure").count());
     // The chart that gives the answer, or the table where there is none.
     const main = page.locator("main > :is(figure, .table)").first();
-    if (command in COMMANDS) await expect.soft(main, view.name).toBeInViewport({ ratio: 1 });
+    // A phone has the panels below each other, so only the first ones fit.
+    const ratio = view.name.startsWith("phone") ? 0.5 : 1;
+    if (command in COMMANDS) await expect.soft(main, view.name).toBeInViewport({ ratio });
     if (view.name === "light") await expectPrintable(page);
     await page.locator("details").evaluateAll((all) => all.map((details) => details.setAttribute("open", "")));
     if (isScanned(view.name, scanned)) await expectAccessible(page);

@@ -20,7 +20,7 @@ import { expectAfterSearch, LONG_WAIT_MS } from "./waits";
 const SCREENS = [
   ["tune", `#/tune?detect=40&survive=20${FEW_NODES.link}`, ".answer", "light"],
   ["explore", "#/explore", ".lanes", "dark"],
-  ["explore-exercise", "#/explore?scenario=6-split-brain", ".answer", "phone"],
+  ["explore-exercise", "#/explore?scenario=6-split-brain", ".grade table", "phone"],
   ["explore-report", "#/explore?tab=report", ".tabs ~ .result .row", "phone-dark"],
   ["explore-sweep", "#/explore?tab=sweep&set=replications=10", ".chart", "light"],
 ] as [string, string, string, ViewName][];
