@@ -35,7 +35,9 @@ for (const [name, hash, essential, scanned] of SCREENS) {
     for (const view of VIEWS) {
       await resize(page, view);
       await page.emulateMedia(view);
-      await expect.soft(page.locator(essential).first(), view.name).toBeInViewport({ ratio: 0.9 });
+      // A phone has the panels of a figure below each other, so only the first ones fit.
+      const ratio = essential === ".chart" && view.name.startsWith("phone") ? 0.5 : 0.9;
+      await expect.soft(page.locator(essential).first(), view.name).toBeInViewport({ ratio });
       if (isScanned(view.name, scanned)) await expectAccessible(page);
       await expectNarrow(page);
     }

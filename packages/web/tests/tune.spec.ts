@@ -13,7 +13,7 @@ test("a system is reviewed first, then goals give lines to copy, which can be wa
   await open(page, "#/tune?in=zone");
   await expectAfterSearch(answer(page)).toContainText("a failure is detected within 45 s");
   await expect(page.locator(".chart")).toContainText("survives an outage");
-  await expect(page.getByText("has an upper limit of 310 a day")).toBeVisible();
+  await expect(page.getByText("had 0 false positives in 14 min")).toBeVisible();
   await page.getByLabel("Detect a crash within").fill("40");
   await expectAfterSearch(answer(page)).toContainText("Use session.timeout.ms=35000");
   await page.getByRole("button", { name: "Copy as Markdown" }).click();
