@@ -29,7 +29,7 @@ class ScenarioOptions(TypedDict, total=False):
     """Options that change a scenario."""
 
     conditions: FileName
-    """How network and processes behave: quiet, rack, zone, busy, wan, or a file of `hbsim show`."""
+    """Typical latency, packet loss and pauses: quiet, rack, zone, busy, wan, or a file of `hbsim show`."""
     ping: FileName | Iterable[FileName]
     """Logs of `ping`. Each file is one run to one host."""
     gc: FileName | Iterable[FileName]
