@@ -174,7 +174,7 @@ fn the_figure_has_a_panel_for_each_column_of_numbers() {
         let Drawing::Panels { panels: drawn } = &charts(&report)[0].drawing else {
             panic!("the figure does not come first")
         };
-        let titles = drawn.iter().map(|panel| panel.title.trim_end_matches(": none"));
+        let titles = drawn.iter().map(|panel| panel.title.as_str());
         assert_eq!(Vec::from_iter(titles), panels, "{axis}");
 
         let Block::Table(table) = &report.overview[0] else { panic!("no table") };
@@ -214,11 +214,50 @@ fn the_whole_run_is_drawn_only_if_it_has_more_than_the_first_partition() {
 }
 
 #[test]
-fn a_count_of_zero_is_drawn_at_zero_with_its_upper_limit_in_the_band() {
+fn a_zero_beside_other_values_has_no_band_and_the_subtitle_gives_its_upper_limit() {
     let report = sweep(&["detector.timeout=1500ms,2500ms,9s,12s"]);
     let Curve { points, band, .. } = &curves(&report, "False positives per day")[0];
     assert_eq!(points[2..], [[9.0, 0.0], [12.0, 0.0]]);
-    assert!(band[2..].iter().all(|[_, low, high]| *low == 0.0 && *high > 0.9), "{band:?}");
+    assert_eq!(band[2..], [[9.0, 0.0, 0.0], [12.0, 0.0, 0.0]]);
+    assert!(band[..2].iter().all(|[_, low, high]| low < high), "{band:?}");
+
+    // No event in three runs of 2 min: fewer than 3 in 6 min.
+    let subtitle = &charts(&report)[0].subtitle;
+    assert!(subtitle.contains("0 means fewer than 720 false positives per day"), "{subtitle}");
+}
+
+#[test]
+fn a_result_without_a_value_above_zero_is_a_sentence_instead_of_a_panel() {
+    for (axes, sentence) in [
+        (&["timeout=20s,30s"][..], "False positives per day: 0, which means fewer than 720."),
+        (&["topology=centralized,pull", "loss=0"], "False positives per day: 0, which means"),
+        (&["timeout=2s,3s", "faults=[[]]"], "Mean detection time: no crash."),
+        (&["timeout=2s,3s", "also_show=[['elections_per_run']]"], "Elections per run: no value."),
+    ] {
+        let report = sweep(axes);
+        let (title, _) = sentence.split_once(':').expect("a title");
+        assert!(matches!(chart(&report, title), Drawing::Nothing), "{axes:?}");
+
+        let svg = charts(&report)[0].to_svg();
+        let (_, drawn) = svg.split_once("</desc>").expect("a description");
+        assert!(drawn.contains(sentence) && drawn.matches(title).count() == 1, "{axes:?}");
+    }
+}
+
+#[test]
+fn a_result_that_is_proportional_to_the_swept_key_is_a_straight_line() {
+    // An interval of 10 ms makes the detection time nearly the timeout.
+    for (axes, title, is_logarithmic) in [
+        (&["timeout=2s,3s,4s,5s,6s,8s,10s,15s,20s", "interval=10ms"][..], "Mean detection", false),
+        (&["timeout=200ms,500ms,1s,5s,20s", "interval=10ms"], "Mean detection", true),
+        (&["nodes=100,200,300,400"], "Messages per s", false),
+        (&["nodes=50,100,200,500"], "Messages per s", true),
+        (&["nodes=100,200,300", "interval=50ms,1s,2s"], "Messages per s", false),
+    ] {
+        let report = sweep(axes);
+        let Drawing::Curves { x, y, .. } = chart(&report, title) else { panic!("no curves") };
+        assert_eq!([x.logarithmic, y.logarithmic], [is_logarithmic; 2], "{axes:?}");
+    }
 }
 
 #[test]

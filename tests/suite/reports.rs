@@ -340,10 +340,10 @@ fn a_report_that_ends_in_svg_is_the_first_chart_alone() {
     let results = &["Mean detection time", "False positives per day", "Messages per s"][..];
     let of_run = &["How long did detections take?", "When did false positives begin?"][..];
     for (command, titles) in [
-        ("run --set loss=0", of_run),
+        ("run --set loss=0", &of_run[..1]),
         ("run --show detection,false_positives", &["Mean detection time", "False positives"]),
         ("sweep --sweep timeout=2s,3s", results),
-        ("sweep --sweep timeout=2s,3s --show bytes,elections", &["Bytes", "Elections"]),
+        ("sweep --sweep timeout=2s,3s --show bytes,elections", &["Bytes"]),
         ("run", of_run),
         ("compare game", &["Mean detection time", "False positives", "Messages per s"]),
         ("compare --topologies=pull,gossip", &[results, &["Bytes", "Busiest node"]].concat()),

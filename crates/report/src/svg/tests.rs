@@ -198,7 +198,7 @@ fn assert_nothing_is_cut_off(svg: &str, case: &str) {
 
 #[test]
 fn nothing_is_cut_off_whatever_the_names_the_values_and_the_width() {
-    let units = [AxisUnit::Number, AxisUnit::Seconds, AxisUnit::Share];
+    let units = [AxisUnit::Number, AxisUnit::Seconds, AxisUnit::Share, AxisUnit::Bytes];
     let axes = units.map(|unit| {
         [false, true].map(|logarithmic| NumberAxis { label: String::new(), unit, logarithmic })
     });
@@ -353,5 +353,94 @@ fn a_tick_stands_at_the_value_that_its_text_says() {
     for tick in scale.ticks(56.0) {
         let value = tick.text.parse().expect("a number");
         assert!((scale.pixel(value) - tick.pixel).abs() < 0.1, "{}", tick.text);
+    }
+}
+
+/// One curve through these points.
+fn curve_chart(points: &[[f64; 2]], x: &NumberAxis, y: &NumberAxis) -> Chart {
+    let curves = vec![Curve { points: points.to_vec(), ..Curve::default() }];
+    let drawing =
+        Drawing::Curves { x: x.clone(), y: y.clone(), curves, vertical_lines: Vec::new() };
+    Chart::new("", "Title", "", drawing)
+}
+
+/// The texts that a picture shows.
+fn texts(svg: &str) -> Vec<&str> {
+    let texts = elements(svg).filter(|element| element.tag.starts_with("text "));
+    texts.map(|element| element.text).collect()
+}
+
+#[test]
+fn each_logarithmic_axis_says_so_in_one_line() {
+    let axis = |label: &str, logarithmic| NumberAxis {
+        label: label.to_owned(),
+        logarithmic,
+        ..NumberAxis::default()
+    };
+    let points = [[1.0, 1.0], [100.0, 100.0]];
+    for [x, y] in [[false, false], [true, false], [false, true], [true, true]] {
+        // The title of a panel takes the place of the label of its vertical axis.
+        let alone = curve_chart(&points, &axis("nodes", x), &axis("bytes", y));
+        let mut panel = curve_chart(&points, &axis("nodes", x), &axis("", y));
+        let mut charts = vec![alone];
+        for length in 0..40 {
+            panel.title = "a ".repeat(length) + "title";
+            charts.push(Chart::figure("", vec![panel.clone()]));
+        }
+
+        for chart in charts {
+            let svg = chart.to_inline_svg(320.0, "id");
+            let remarks = texts(&svg).into_iter().filter(|text| text.ends_with("(log scale)"));
+            assert_eq!(remarks.count(), usize::from(x) + usize::from(y), "{svg}");
+        }
+    }
+}
+
+#[test]
+fn ticks_suit_the_values_of_their_axis() {
+    for (unit, logarithmic, values, expected) in [
+        (AxisUnit::Number, false, [0.0, 2.0], &["0", "1", "2"][..]),
+        (AxisUnit::Number, false, [0.0, 1.5], &["0", "0.5", "1", "1.5"]),
+        (AxisUnit::Bytes, true, [1e4, 1e6], &["10 kB", "100 kB", "1 MB"]),
+        (AxisUnit::Number, true, [2.0, 60.0], &["2", "5", "10", "20", "50"]),
+        (AxisUnit::Number, true, [4.0, 16.0], &["5", "10", "15"]),
+    ] {
+        let scale = Scale { unit, logarithmic, ..Scale::default() }.covering(values.into_iter());
+        let ticks = scale.expect("two values").between(0.0, 200.0).ticks(40.0);
+        assert_eq!(Vec::from_iter(ticks.iter().map(|tick| &tick.text)), expected);
+    }
+}
+
+#[test]
+fn panels_have_the_same_horizontal_ticks_however_wide_their_vertical_ones_are() {
+    let x = NumberAxis { unit: AxisUnit::Seconds, ..NumberAxis::default() };
+    for last in 5..60 {
+        let ticks = [1.0, 1e7].map(|height| {
+            let points = [[1.0, 0.0], [f64::from(last), height]];
+            let svg = curve_chart(&points, &x, &NumberAxis::default()).to_inline_svg(280.0, "id");
+            let ticks = texts(&svg).into_iter().filter(|text| text.ends_with(" s"));
+            Vec::from_iter(ticks).join(", ")
+        });
+        assert_eq!(ticks[0], ticks[1]);
+    }
+}
+
+#[test]
+fn panels_fill_their_rows_evenly_in_a_file_that_fits_a_slide() {
+    let axis = NumberAxis::default();
+    let panel = curve_chart(&[[1.0, 1.0], [2.0, 2.0]], &axis, &axis);
+    for rows in [&[3][..], &[2, 2], &[3, 2], &[3, 3], &[4, 3], &[4, 4]] {
+        let mut figure = Chart::figure("", vec![panel.clone(); rows.iter().sum()]);
+        figure.subtitle = "word ".repeat(100);
+        let svg = figure.to_svg();
+
+        let titles = elements(&svg).filter(|element| element.text == "Title");
+        let heights = Vec::from_iter(titles.filter_map(|title| title.number("y")));
+        let drawn_rows = heights.chunk_by(|one, other| one == other).map(<[f64]>::len);
+        assert_eq!(Vec::from_iter(drawn_rows), rows);
+
+        let picture = elements(&svg).next().expect("a picture");
+        let [width, height] = ["width", "height"].map(|name| picture.number(name).expect("a size"));
+        assert!(9.0 * width >= 16.0 * height, "{rows:?}: {width} by {height}");
     }
 }
