@@ -196,6 +196,18 @@ fn swept_tables_have_the_colour_of_their_kind() {
 }
 
 #[test]
+fn the_title_of_a_timeline_says_if_there_are_nodes_without_a_lane() {
+    let partition = "faults=[{kind='partition',isolate='n0..n2',at='30s',for='10s'}]";
+    for (nodes, title) in [
+        (9, "m0 declares n0, n1 and n2 dead"),
+        (200, "m0 declares n0, n1 and n2 dead; the chart leaves out 191 other nodes"),
+    ] {
+        let report = run_report(SMALL, &[partition, &format!("cluster.nodes={nodes}")]);
+        assert!(chart_titles(&report).contains(&title), "{:?}", chart_titles(&report));
+    }
+}
+
+#[test]
 fn the_whole_run_is_drawn_only_if_it_has_more_than_the_first_partition() {
     let partition = "{kind='partition',isolate='n0',at='30s',for='10s'}";
     for (others, is_drawn) in

@@ -86,6 +86,34 @@ fn report_of_a_run() {
 }
 
 #[test]
+fn in_the_report_of_a_run_hatched_blue_means_partitions_and_orange_declared_dead() {
+    let (folder, file) = folder_with_scenario("reports-colours");
+    let [out, chart] = ["out", "chart.svg"].map(|name| folder.join(name));
+    let faults = "--set=faults.1={kind='partition',isolate='n0',at='1m',for='9s'} \
+        --set=faults.2={kind='pause',nodes='n1',at='30s',for='9s'}";
+    let orange = "#d55e00";
+    let hatched_blue = r##"fill="#0072b2"/><path d="M-2 2L2 -2"##;
+
+    for (name, topology) in [
+        ("results", "centralized"),
+        ("durations", "centralized"),
+        ("messages", "pull"),
+        ("observers", "peers"),
+        ("timeline", "centralized"),
+    ] {
+        let options = format!("{faults} --traffic --set=topology={topology} --chart={name}");
+        let start =
+            ["run", utf8(&file), "--replace", "--out", utf8(&out), "--report", utf8(&chart)];
+        hbsim_ok(&Vec::from_iter(start.into_iter().chain(options.split(' '))));
+        let svg = fs::read_to_string(&chart).expect("the chart");
+
+        assert_eq!(svg.contains(orange), svg.contains(">declared dead<"), "{name}");
+        let has_partitions = ["results", "timeline"].contains(&name);
+        assert_eq!(svg.contains(hatched_blue), has_partitions, "{name}");
+    }
+}
+
+#[test]
 fn report_of_a_run_without_events() {
     let (folder, file) = folder_with_scenario("reports-no-events");
     let page =

@@ -18,7 +18,7 @@ use super::labels::{shorten, widest, width_of};
 use super::legend::Sample;
 use super::scale::{Scale, format_duration};
 use super::style::{
-    Colour, DIAMOND, DOTS, FALLING, Fill, HORIZONTAL, MUTED, RISING, VERTICAL, distinct,
+    AWAY, Colour, DEGRADED, DIAMOND, FALLING, Fill, MUTED, PARTITIONED, PAUSED, distinct,
 };
 use super::{arrows, legend};
 use crate::chart::{Lane, NodeCondition, NumberAxis, OpinionPeriod};
@@ -63,13 +63,10 @@ impl Look {
         let bar = |fill| Look { name: condition.name(), fill, height: 16.0 };
         match condition {
             NodeCondition::Crashed => bar(Fill::solid(Colour("crashed"))),
-            NodeCondition::Away => Look {
-                name: "away or starting",
-                ..bar(Fill::patterned(Colour("colour-6"), HORIZONTAL))
-            },
-            NodeCondition::Paused => bar(Fill::patterned(Colour("colour-3"), VERTICAL)),
-            NodeCondition::Partitioned => bar(Fill::patterned(Colour("colour-0"), RISING)),
-            NodeCondition::Degraded => bar(Fill::patterned(Colour("colour-5"), DOTS)),
+            NodeCondition::Away => Look { name: "away or starting", ..bar(AWAY) },
+            NodeCondition::Paused => bar(PAUSED),
+            NodeCondition::Partitioned => bar(PARTITIONED),
+            NodeCondition::Degraded => bar(DEGRADED),
             NodeCondition::Leader => Look { height: 8.0, ..bar(Fill::solid(Colour("colour-2"))) },
         }
     }

@@ -61,7 +61,7 @@ fn legend_entries<'a>(
     for (category, name) in categories.iter().enumerate() {
         let is_named_by_axis = *name == y_axis.label;
         if !is_named_by_axis && bars.iter().any(|bar| bar.heights[category] > 0.0) {
-            entries.push((Sample::area(Fill::of_category(category, categories)), name.as_str()));
+            entries.push((Sample::area(Fill::of_category(category, name)), name.as_str()));
         }
     }
     entries
@@ -81,7 +81,7 @@ fn draw_bar(canvas: &mut Canvas, frame: &Frame, bar: &StackedBar, categories: &[
             let top = y.pixel(sum + height);
             canvas.rect(
                 Rect { left: left + gap, top, right: right - gap, bottom },
-                Fill::of_category(category, categories),
+                Fill::of_category(category, name),
             );
             // The tooltip lists the categories as they are stacked, the last one on top.
             tooltip_lines.insert(0, format!("{} {name}", y.format(*height)));

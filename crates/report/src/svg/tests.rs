@@ -444,3 +444,39 @@ fn panels_fill_their_rows_evenly_in_a_file_that_fits_a_slide() {
         assert!(9.0 * width >= 16.0 * height, "{rows:?}: {width} by {height}");
     }
 }
+
+#[test]
+fn the_line_of_the_mean_does_not_cross_a_label() {
+    for width in [280.0, 430.0, 860.0] {
+        for percent in 0..=100 {
+            let line = |at, label: &str| VerticalLine { at, until: None, label: label.to_owned() };
+            let drawing = Drawing::StackedBars {
+                x: NumberAxis::default(),
+                y: NumberAxis::default(),
+                categories: vec![String::new()],
+                bars: vec![StackedBar { from: 0.0, until: 100.0, heights: vec![1.0] }],
+                vertical_lines: vec![
+                    line(f64::from(percent), "mean 4.48 s"),
+                    line(100.0, "longest 4.99 s"),
+                ],
+            };
+            let svg = Chart::new("", "", "", drawing).to_inline_svg(width, "id");
+
+            // The parts of the lines above the frame are drawn first, as `Mx top x bottom`.
+            let dashed = elements(&svg).find(|one| one.attribute("stroke-dasharray").is_some());
+            let dashed = dashed.expect("two lines");
+            let path = dashed.attribute("d").expect("a path").split(['M', ' ']).skip(1);
+            let numbers = Vec::from_iter(path.map(|text| text.parse::<f64>().expect("a number")));
+
+            for label in elements(&svg).filter(|element| element.text.ends_with(" s")) {
+                let [x, baseline] = ["x", "y"].map(|name| label.number(name).expect("a position"));
+                let length = width_of(label.text, Text::PLAIN);
+                let left = if label.attribute("text-anchor").is_some() { x - length } else { x };
+                for line in numbers.chunks(4) {
+                    let crosses = (left..left + length).contains(&line[0]) && line[1] < baseline;
+                    assert!(!crosses, "{} at {percent} % of {width}", label.text);
+                }
+            }
+        }
+    }
+}
