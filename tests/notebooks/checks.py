@@ -38,7 +38,7 @@ def interval_and_timeout(lesson: SimpleNamespace) -> None:
     expect(three.detection_s_mean[0.25] - three.detection_s_mean[1], between=(0.3, 0.45))
     expect(three.false_positives_per_day[1.5], about=55_000, within=1400)
     expect(three.false_positives_per_day[1], about=2000, within=280)
-    expect(three.false_positives_per_day[0.5], about=230, within=110)
+    expect(three.false_positives_per_day[0.5], about=220, within=10)
 
 
 def loss_jitter_bursts(lesson: SimpleNamespace) -> None:
