@@ -43,7 +43,9 @@ def test_a_repository_viewer_shows_the_charts_but_no_checks(path: Path) -> None:
     for cell in notebook.cells:
         if cell.cell_type == "code":
             draws = re.search(r"plt\.|\.chart$|\.plot\(", cell.source) is not None
-            images = [kind for output in cell.outputs for kind in output.get("data", {}) if kind.startswith("image/")]
+            # Unlike an SVG output, these two appear before the notebook is trusted.
+            shown = [output.get("data", {}) for output in cell.outputs]
+            images = [data for data in shown if "image/png" in data or data.get("text/html", "").startswith("<img ")]
             assert len(images) == int(draws), cell.source
     assert not re.search(r"\b(expect|assert)\b", source(notebook, "code"))
 

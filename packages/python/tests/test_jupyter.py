@@ -44,7 +44,8 @@ def test_results_are_shown_as_their_answer_and_chart(kernel: Kernel) -> None:
     shown = kernel.result('hbsim.run("first", nodes=50)')["data"]
     assert all(part in shown["text/html"] for part in ["A crash is detected after", "image/svg+xml"])
     assert "<pre>" not in shown["text/html"]
-    assert kernel.result('hbsim.run("first", nodes=50).chart')["data"]["image/svg+xml"].startswith("<svg")
+    chart = kernel.result('hbsim.run("first", nodes=50).chart')["data"]["text/html"]
+    assert chart.startswith("<img ") and shown["text/html"].endswith(chart)
     assert kernel.result('hbsim.run("first", nodes=50).report')["data"]["text/html"].startswith("<iframe")
     assert "<table" in kernel.result('hbsim.run("first", nodes=50).head()')["data"]["text/html"]
 

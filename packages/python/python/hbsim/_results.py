@@ -55,8 +55,11 @@ class Chart:
         """Writes the chart to an SVG file. It only replaces another chart of hbsim."""
         save(self.svg, path, CHART_SIGNATURE)
 
-    def _repr_svg_(self) -> str:
-        return self.svg
+    def _repr_html_(self) -> str:
+        # Viewers of notebooks remove inline SVG, and JupyterLab hides an SVG output until the notebook is trusted. All
+        # keep an image.
+        image = base64.b64encode(self.svg.encode()).decode()
+        return f'<img alt="The figure" style="max-width:100%" src="data:image/svg+xml;base64,{image}">'
 
 
 def save(text: str, path: str | os.PathLike[str], signature: bytes) -> None:
@@ -99,9 +102,7 @@ class Results(pd.DataFrame):
     def _repr_html_(self) -> str:
         if not self._is_unchanged():
             return str(pd.DataFrame(self)._repr_html_())  # type: ignore[operator]
-        # Viewers of notebooks remove scripts and inline SVG, but keep an image.
-        image = base64.b64encode(self.chart.svg.encode()).decode()
-        return f'{overview_of(self.report)}<img alt="The figure" src="data:image/svg+xml;base64,{image}">'
+        return overview_of(self.report) + self.chart._repr_html_()
 
     def _is_unchanged(self) -> bool:
         return any(self.equals(table) for table in getattr(self, "tables", {}).values())
