@@ -1,55 +1,49 @@
-"""Runs the three scripts of docs/guides/plots.md on the CSV of built-in scenarios. `.ci/plots` calls it."""
+"""Runs the three scripts of docs/guides/plots.md on the sweep of the README. `.ci/plots` calls it."""
 
 import contextlib
-import csv
-import os
 import re
-import runpy
+import shlex
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
 from pathlib import Path
 
-from matplotlib import pyplot
+import pandas as pd
 
-GUIDE = Path(__file__).resolve().parents[1] / "docs/guides/plots.md"
+PROJECT = Path(__file__).resolve().parents[1]
+README = (PROJECT / "README.md").read_text(encoding="utf-8")
+GUIDE = (PROJECT / "docs/guides/plots.md").read_text(encoding="utf-8")
 HBSIM = Path(sys.argv[1]).resolve()
-# The language of each code block, and its program. Python runs in this process, which saves loading pandas each time.
-PROGRAMS = {"python": None, "gnuplot": "gnuplot", "r": "Rscript"}
-MISSED_GOAL = 1
-# The tables of a group differ little, so only an exhaustive check plots all of them.
-ONE_IN = 1 if os.environ.get("HBSIM_SLICE") == "all" else 10
+# The language of each code block, and its program.
+PROGRAMS = {"python": sys.executable, "gnuplot": "gnuplot", "r": "Rscript"}
+DRAWN_COLUMNS = ["timeout_s", "false_positives_per_run", "false_positives_per_run_low", "false_positives_per_run_high"]
 
 
-def commands() -> Iterator[list[str]]:
-    for group, command in {"scenarios": "run", "systems": "run", "sweeps": "sweep"}.items():
-        table = subprocess.check_output([HBSIM, "list", group, "--format=csv"], text=True)
-        _, *rows = csv.reader(table.splitlines())
-        yield from ([command, name] for name, *_ in rows[::ONE_IN])
-    yield ["compare", "same-heartbeats"]
-    yield ["compare", "game", "--topologies"]
+def code_block(page: str, language: str) -> str:
+    (code,) = re.findall(f"```{language}\n(.*?)```", page, re.DOTALL)
+    return code
 
 
-def plot(language: str) -> None:
-    (script,) = re.findall(f"```{language}\n(.*?)```", GUIDE.read_text(encoding="utf-8"), re.DOTALL)
-    Path("script").write_text(script)
-    picture = Path("results.png")
-    picture.unlink(missing_ok=True)
-
-    if program := PROGRAMS[language]:
-        subprocess.run([program, "script"], check=True)
-    else:
-        runpy.run_path("script")
-        pyplot.close("all")
-    assert picture.read_bytes().startswith(b"\x89PNG"), f"{language} has drawn nothing"
+def picture(language: str, results: pd.DataFrame) -> bytes:
+    results.to_csv("sweep/summary.csv", index=False)
+    Path("script").write_text(code_block(GUIDE, language))
+    Path("sweep.png").unlink(missing_ok=True)
+    subprocess.run([PROGRAMS[language], "script"], check=True)
+    return Path("sweep.png").read_bytes()
 
 
 with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
-    for arguments in commands():
-        print(*arguments, flush=True)
-        options = ["--replications=1", "--quiet", "--out=results.csv", "--replace"]
-        simulation = subprocess.run([HBSIM, *arguments, *options], capture_output=True, text=True, check=False)
-        assert simulation.returncode in (0, MISSED_GOAL), simulation.stderr
-        for language in PROGRAMS:
-            plot(language)
+    Path("cluster.toml").write_text(code_block(README, "toml"))
+    (options,) = re.findall(r"^\$ hbsim (.*) > /dev/null$", GUIDE.replace("\\\n", ""), re.MULTILINE)
+    subprocess.run([HBSIM, *shlex.split(options)], check=True)
+    results = pd.read_csv("sweep/summary.csv")
+
+    for language in PROGRAMS:
+        original = picture(language, results)
+        assert picture(language, results) == original, f"{language} draws the same numbers in the same way"
+
+        # A change in any interval's rows must show.
+        for row, column in zip([1, 5, 9, 10], DRAWN_COLUMNS, strict=True):
+            changed = results.copy()
+            changed.loc[row, column] -= 1
+            assert picture(language, changed) != original, f"{language} does not draw {column} of row {row}"

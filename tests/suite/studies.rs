@@ -23,12 +23,27 @@ const LARGE: [&str; 2] = ["cluster-size", "topologies"];
 /// The folders of the studies with their commands.
 fn studies() -> Vec<(String, String)> {
     let page = fs::read_to_string(project().join("results/README.md")).expect("the document");
+    let page = page.replace("\\\n", "");
     let code = page.lines().filter(|line| line.starts_with("hbsim "));
     let study = |command: &str| {
         let (_, folder) = command.split_once("--out results/")?;
         Some((folder.split_whitespace().next()?.to_owned(), command.to_owned()))
     };
     code.filter_map(study).collect()
+}
+
+/// The words of a command. A text in quotes is one word.
+fn words(command: &str) -> Vec<&str> {
+    let mut words = Vec::new();
+    for (position, part) in command.split('"').enumerate() {
+        let is_quoted = position % 2 == 1;
+        if is_quoted {
+            words.push(part);
+        } else {
+            words.extend(part.split_whitespace());
+        }
+    }
+    words
 }
 
 /// The folders in a folder.
@@ -93,7 +108,7 @@ fn studies_are_up_to_date() {
         let published = project().join("results").join(&name);
         let current = scratch.join(&name);
         let arguments = command.replace(&format!("results/{name}"), utf8(&current));
-        hbsim_ok(&arguments.split_whitespace().skip(1).chain(["--quiet"]).collect::<Vec<_>>());
+        hbsim_ok(&[&words(&arguments)[1..], &["--quiet"]].concat());
         let files = files_in(&current);
         if is_rewriting() {
             fs::create_dir_all(&published).expect("the folder can be created");

@@ -15,30 +15,30 @@ fn table(command: &str) -> CsvTable {
 
 const CORE_COLUMNS: &str = "scenario,topology,nodes,interval_s,timeout_s,seed,replications,\
     measured_s,crashes,detection_s_mean,detection_s_mean_low,detection_s_mean_high,\
-    false_positives,false_positives_per_run,false_positives_per_day,false_positives_per_day_low,\
+    false_positives,false_positives_per_run,false_positives_per_run_low,\
+    false_positives_per_run_high,false_positives_per_day,false_positives_per_day_low,\
     false_positives_per_day_high,messages_per_s,messages_per_s_low,messages_per_s_high,\
     bytes_per_s,busiest_node_messages_per_s,finding";
 
 #[test]
 fn all_commands_have_the_core_columns_after_the_swept_keys_and_then_what_their_table_shows() {
     let quantiles = "detection_s_p50,detection_s_p99,detection_s_max";
-    let count = "false_positives_per_run_low,false_positives_per_run_high";
     let opinions = "wrong_opinions_per_run";
     let downtime = "false_downtime_s_per_run";
     let split_brain = "split_brain_s_per_run";
     let leader = "leaderless_s_per_run,two_leaders_s_per_run,elections_per_run,\
         unnecessary_elections_per_run";
     for (command, keys, further) in [
-        ("run first", "", &[quantiles, count][..]),
-        ("run gc-pauses", "", &["main_cause", quantiles, count, downtime]),
+        ("run first", "", &[quantiles][..]),
+        ("run gc-pauses", "", &["main_cause", quantiles, downtime]),
         (
             "run split-brain --set sweep={}",
             "",
-            &["main_cause", count, opinions, "wrong_opinions_per_day", downtime, split_brain],
+            &["main_cause", opinions, "wrong_opinions_per_day", downtime, split_brain],
         ),
-        ("run split-brain", "case,", &["main_cause", count, opinions, split_brain]),
-        ("run first --set faults=[]", "", &[count]),
-        ("run leader", "", &[quantiles, count, "wrong_opinions_per_day", downtime, leader]),
+        ("run split-brain", "case,", &["main_cause", opinions, split_brain]),
+        ("run first --set faults=[]", "", &[]),
+        ("run leader", "", &[quantiles, "wrong_opinions_per_day", downtime, leader]),
         ("compare first pull", "", &[]),
         ("sweep first --sweep detector.misses=2,3", "misses,", &[]),
         ("sweep first --sweep interval=2s,3s --sweep seed=1,2", "", &[]),
