@@ -42,7 +42,7 @@ with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
         original = picture(language, results)
         assert picture(language, results) == original, f"{language} draws the same numbers in the same way"
 
-        # A change in any interval's rows must show.
+        # The sweep has four rows for each heartbeat interval, so these rows are on all three lines.
         for row, column in zip([1, 5, 9, 10], DRAWN_COLUMNS, strict=True):
             changed = results.copy()
             changed.loc[row, column] -= 1

@@ -236,6 +236,34 @@ fn a_zero_beside_other_values_has_no_band_and_the_subtitle_gives_its_upper_limit
     // No event in three runs of 2 min: fewer than 3 in 6 min.
     let subtitle = &charts(&report)[0].subtitle;
     assert!(subtitle.contains("0 means fewer than 720 false positives per day"), "{subtitle}");
+    let trade_off = &curves(&report, "False positives against")[0].marks;
+    assert!(trade_off.iter().all(|mark| mark.y_range.is_some() == (mark.y > 0.0)));
+}
+
+#[test]
+fn each_chart_gives_the_upper_limit_of_all_zeros_that_it_draws() {
+    for (axes, name, limit) in [
+        (&["timeout=2s,9s", "interval=500ms,1s"][..], "trade-off", "720 false positives per day"),
+        (&["timeout=2s,9s", "interval=500ms,1s"], "heat-map", "720 false positives per day"),
+        // This column has no intervals in the table.
+        (&["timeout=2s,9s", "also_show=[['flaps_per_run']]"], "results", "1 flaps per run"),
+        // The shorter runs come after the last row of the table.
+        (&["duration=4m,2m", "timeout='2s..202s step 1s'"], "results", "360 to 720 false"),
+    ] {
+        let report = sweep(axes);
+        let chart = report.charts().find(|chart| chart.name == name).expect(name);
+        assert!(chart.subtitle.contains(limit), "{axes:?}: {}", chart.subtitle);
+    }
+}
+
+#[test]
+fn a_flat_line_does_not_keep_the_others_from_a_logarithmic_axis() {
+    // With an interval of 2 s, a single lost heartbeat is too much for each of these timeouts.
+    let report = sweep(&["interval=500ms,1s,2s", "timeout=2600ms,3s,3400ms", "nodes=200"]);
+    let Drawing::Curves { y, .. } = chart(&report, "False positives per day") else {
+        panic!("no curves")
+    };
+    assert!(y.logarithmic);
 }
 
 #[test]

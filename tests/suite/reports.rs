@@ -396,6 +396,19 @@ fn a_report_that_ends_in_svg_is_the_first_chart_alone() {
 }
 
 #[test]
+fn a_figure_without_any_drawing_names_its_findings_instead_of_bands() {
+    let (folder, file) = folder_with_scenario("reports-only-sentences");
+    let chart = folder.join("chart.svg");
+    let options = "--sweep=timeout=10s,20s --set=faults.1={kind='crash',nodes='m0',at='10s'} \
+        --show=false_positives,detection";
+    let start = ["sweep", utf8(&file), "--report", utf8(&chart)];
+    hbsim_ok(&Vec::from_iter(start.into_iter().chain(options.split(' '))));
+
+    let svg = fs::read_to_string(&chart).expect("the chart");
+    assert!(svg.contains("observers") && !svg.contains("Bands"), "{svg}");
+}
+
+#[test]
 fn a_chart_does_not_replace_a_picture_of_the_user() {
     let picture = scratch("reports-own-picture").join("logo.svg");
     let mine = "<svg></svg>";

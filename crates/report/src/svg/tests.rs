@@ -446,25 +446,28 @@ fn panels_fill_their_rows_evenly_in_a_file_that_fits_a_slide() {
 }
 
 #[test]
-fn the_line_of_the_mean_does_not_cross_a_label() {
+fn a_vertical_line_does_not_cross_a_label() {
+    let line = |at, label: &str| VerticalLine { at, until: None, label: label.to_owned() };
+    let mut cases = Vec::new();
+    for percent in (0..=100).map(f64::from) {
+        cases.push(vec![line(percent, "mean 4.48 s"), line(100.0, "longest 4.99 s")]);
+        cases.push(Vec::from([0.0, 0.2, 0.4].map(|share| line(share * percent, "pause of 5 s"))));
+    }
+
     for width in [280.0, 430.0, 860.0] {
-        for percent in 0..=100 {
-            let line = |at, label: &str| VerticalLine { at, until: None, label: label.to_owned() };
+        for lines in &cases {
             let drawing = Drawing::StackedBars {
                 x: NumberAxis::default(),
                 y: NumberAxis::default(),
                 categories: vec![String::new()],
                 bars: vec![StackedBar { from: 0.0, until: 100.0, heights: vec![1.0] }],
-                vertical_lines: vec![
-                    line(f64::from(percent), "mean 4.48 s"),
-                    line(100.0, "longest 4.99 s"),
-                ],
+                vertical_lines: lines.clone(),
             };
             let svg = Chart::new("", "", "", drawing).to_inline_svg(width, "id");
 
             // The parts of the lines above the frame are drawn first, as `Mx top x bottom`.
             let dashed = elements(&svg).find(|one| one.attribute("stroke-dasharray").is_some());
-            let dashed = dashed.expect("two lines");
+            let dashed = dashed.expect("some lines");
             let path = dashed.attribute("d").expect("a path").split(['M', ' ']).skip(1);
             let numbers = Vec::from_iter(path.map(|text| text.parse::<f64>().expect("a number")));
 
@@ -474,9 +477,17 @@ fn the_line_of_the_mean_does_not_cross_a_label() {
                 let left = if label.attribute("text-anchor").is_some() { x - length } else { x };
                 for line in numbers.chunks(4) {
                     let crosses = (left..left + length).contains(&line[0]) && line[1] < baseline;
-                    assert!(!crosses, "{} at {percent} % of {width}", label.text);
+                    assert!(!crosses, "{} of {lines:?} in {width} pixels", label.text);
                 }
             }
         }
     }
+}
+
+#[test]
+fn an_interval_that_ends_below_a_logarithmic_axis_with_a_zero_reaches_its_edge() {
+    let values = [0.0, 10.0, 1000.0];
+    let scale = Scale { logarithmic: true, ..Scale::default() }.covering(values.into_iter());
+    let scale = scale.expect("two values").starting_at_zero(values.into_iter());
+    assert!(scale.share(10.0) > 0.0 && scale.share(0.4) == 0.0);
 }
