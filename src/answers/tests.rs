@@ -1,7 +1,5 @@
 //! Reports of small sweeps and comparisons.
 
-use std::path::Path;
-
 use hbsim_base::config::{Assignment, Document};
 use hbsim_report::chart::{Chart, Curve, Drawing};
 use hbsim_report::{Block, Report};
@@ -29,8 +27,7 @@ fn document(text: &str, changes: &[&str]) -> Document {
 }
 
 fn simulate(document: &Document) -> (Scenario, Vec<RunRecord>) {
-    let scenario =
-        Scenario::read(document, Path::new("")).unwrap_or_else(|error| panic!("{error}"));
+    let scenario = Scenario::read(document).unwrap_or_else(|error| panic!("{error}"));
     let run = |number| {
         run_alone(&scenario, number, &RunControl::default()).expect("the run is not stopped")
     };

@@ -33,7 +33,6 @@ mod mutations;
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
 
 use cpu_time::ThreadTime;
 use hbsim_base::config::Document;
@@ -44,7 +43,7 @@ use hbsim_test_support::snapshots::{difference, must_all_agree};
 
 use crate::program::{CPU_LIMIT_S, ProgramOutput, run, scratch, utf8, with_limits};
 
-/// The folder of the cases and of the files that they name.
+/// The folder of the cases.
 const FOLDER: &str = "tests/data/bad";
 
 /// A message: its line and column, if it is about a place in the file, and its text.
@@ -80,13 +79,12 @@ fn cases() -> BTreeMap<String, String> {
 
 /// The error messages for a scenario, or for all combinations of a sweep.
 fn errors_of(name: &str, text: &str) -> String {
-    let folder = Path::new(FOLDER);
     let result = Document::parse(&format!("{name}.toml"), text).and_then(|mut document| {
         if document.root().get(&["sweep".to_owned()]).is_none() {
-            return Scenario::read(&document, folder).map(drop);
+            return Scenario::read(&document).map(drop);
         }
         let sweep = Sweep::extract(&mut document, &[], &[])?;
-        sweep.cells(&document, &folder.into()).try_for_each(|cell| cell.map(drop))
+        sweep.cells(&document).try_for_each(|cell| cell.map(drop))
     });
     format!("error: {}\n", result.err().unwrap_or_else(|| panic!("{name} is accepted")))
 }
@@ -222,8 +220,8 @@ fn the_program_prints_these_messages_and_exits_with_2() {
     let mut count = 0;
     for name in &names {
         let text = &cases[name];
-        // `run` does not accept sweeps, and named files are not in the scratch folder.
-        if text.contains("[sweep") || text.contains("file = ") {
+        // `run` does not accept sweeps.
+        if text.contains("[sweep") {
             continue;
         }
         let path = folder.join(format!("{name}.toml"));

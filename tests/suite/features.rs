@@ -158,8 +158,7 @@ fn simulate(kind: &str, lines: &str) -> Option<EngineOutput> {
         "duration = '1m'\ncluster.regions = {{ a = 3, b = 5 }}\ntopology.kind = '{kind}'\n\
          {detector}\n{lines}"
     );
-    let scenario =
-        Scenario::read(&Document::parse(kind, &text).expect("it is TOML"), project()).ok()?;
+    let scenario = Scenario::read(&Document::parse(kind, &text).expect("it is TOML")).ok()?;
     run_in_detail(&scenario, 0, None, &RunControl::default())
 }
 

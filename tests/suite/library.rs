@@ -6,7 +6,6 @@ use std::process::Command;
 use std::sync::{Arc, Mutex};
 
 use hbsim::{Error, ErrorKind, Report, ScenarioInput, Session, Summary};
-use hbsim_test_support::project;
 use serde_json::{Value, json};
 
 use crate::program::{hbsim, hbsim_with_input, run};
@@ -119,23 +118,6 @@ fn the_progress_grows_from_0_to_1_and_can_cancel() {
             ErrorKind::Interrupted
         );
     }
-}
-
-#[test]
-fn files_come_from_memory_and_not_from_the_disk() {
-    let name = project().join("scenarios/measured/latencies.txt");
-    let text = format!("{SMALL}network.latency = {{ kind = 'empirical', file = {name:?} }}");
-    let mut request = json!({ "check": { "scenario": input(&text) } });
-    let error = answer(&request, &Session::new()).expect_err("there is no folder");
-    assert!(error.to_string().contains("add it to the files of the request"), "{error}");
-
-    request["check"]["scenario"]["files"] = json!([{ "name": name, "text": "3ms" }]);
-    assert!(
-        answer(&request, &Session::new())
-            .expect("it is valid")
-            .to_string()
-            .contains("1 duration from")
-    );
 }
 
 #[test]

@@ -31,7 +31,7 @@ const HIERARCHY: &str = "duration = '1m'\ncluster.regions = { only = 10 }\n\
 fn simulate(text: &str, changes: &[&str]) -> RunRecord {
     let mut document = Document::parse("sizes.toml", text).expect("it is TOML");
     changes.iter().for_each(|change| document.set(change).expect(change));
-    let scenario = Scenario::read(&document, project()).unwrap_or_else(|error| panic!("{error}"));
+    let scenario = Scenario::read(&document).unwrap_or_else(|error| panic!("{error}"));
     run_alone(&scenario, 0, &RunControl::default()).expect("nothing stops it")
 }
 

@@ -114,7 +114,6 @@ fn protocols_run_in_generated_worlds() {
         let text = generated.text();
         for kind in ["central", "everybody", "faulty", "successor"] {
             let scenario = ScenarioInput::new("generated.toml", &text).set("topology", kind);
-            let scenario = ScenarioInput { folder: Some(project().to_owned()), ..scenario };
 
             match session().simulate(&scenario) {
                 Ok(_) => simulated += 1,

@@ -124,8 +124,7 @@ fn report_of_a_run_without_events() {
 #[test]
 fn report_of_a_run_with_measured_latencies() {
     let (folder, file) = folder_with_scenario("reports-files");
-    fs::write(folder.join("ping.txt"), "10ms\n20ms\n30ms\n").expect("the file can be written");
-    let latency = "network.latency={ kind = 'empirical', file = 'ping.txt' }";
+    let latency = "network.latency={ kind = 'empirical', values = ['10ms', '20ms', '30ms'] }";
     report_of(&folder, &["run", utf8(&file), "--set", latency]);
 }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
 
 use hbsim_base::config::Document;
 use hbsim_sim::sweep::Sweep;
@@ -51,7 +50,7 @@ fn assert_valid_with_own_labels(sweeps: &[(&str, u64, usize)]) {
         );
         assert_eq!(sweep.combinations(), all, "{name}");
         let mut labels = BTreeSet::new();
-        for cell in sweep.cells(&document, &Path::new("no-such-folder").into()) {
+        for cell in sweep.cells(&document) {
             let (number, _) = cell.unwrap_or_else(|error| panic!("{error}"));
             let label = sweep.labels(number);
             assert_eq!(label.len(), columns.len(), "{name}: {label:?}");

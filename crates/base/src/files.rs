@@ -585,8 +585,8 @@ pub fn create_new(path: &Path, text: &str) -> io::Result<()> {
     OutputFile::create(path, Replaces::Nothing, "use another name")?.write(text)
 }
 
-/// Whether the content of a file is none of the business of a scenario in `folder`. That is so if
-/// the file is outside of that folder, also by way of a link, or if it is hidden, like `.env`.
+/// Whether the content of a file is none of the business of whoever has made a link in `folder`.
+/// That is so if the file is outside of that folder, or if it is hidden, like `.env`.
 pub fn is_private(file: &Path, folder: &Path) -> bool {
     let Ok(file) = file.canonicalize() else { return true };
     let Ok(folder) = Path::new(".").join(folder).canonicalize() else { return true };

@@ -103,9 +103,8 @@ def test_swept_durations_are_numbers_of_seconds(timeouts: object) -> None:
     assert "timeout" not in results.columns
 
 
-def test_a_dictionary_is_the_same_as_a_file_in_the_current_folder(folder: Path) -> None:
-    (folder / "latencies.txt").write_text("5ms\n50ms\n")
-    latency = {"network.latency": {"kind": "empirical", "file": "latencies.txt"}}
+def test_a_dictionary_is_the_same_as_a_file(folder: Path) -> None:
+    latency = {"network.latency": {"kind": "empirical", "values": ["5ms", "50ms"]}}
     scenario = latency | tomllib.loads((folder / "small.toml").read_text())
     from_file = hbsim.run("small.toml", latency, all_columns=True)
     for _ in ("the first call", "the same call again"):
@@ -116,9 +115,8 @@ def test_a_dictionary_is_the_same_as_a_file_in_the_current_folder(folder: Path) 
     assert row.digest in command_line(*shlex.split(row.command)[1:], "--all")
 
 
-def test_the_changes_of_a_dictionary_find_files_in_the_current_folder(folder: Path) -> None:
-    (folder / "slow.txt").write_text("1500ms\n")
-    latency = {"kind": "empirical", "file": "slow.txt"}
+def test_measured_latencies_can_be_a_series_of_durations(folder: Path) -> None:
+    latency = {"kind": "empirical", "values": pd.to_timedelta(pd.Series([1500, 1501]), unit="ms")}
     scenario = tomllib.loads((folder / "small.toml").read_text())
     assert hbsim.run(scenario, {"network.latency": latency}).detection_s_mean.item() > 3
     assert hbsim.sweep(scenario, {"network.latency": [latency]}).detection_s_mean.item() > 3

@@ -51,7 +51,7 @@ def test_a_dask_worker_that_is_killed_halfway_changes_nothing(dask: Client) -> N
 @pytest.mark.parametrize("shards", [1, 3, 100])
 def test_workers_need_none_of_the_files(shards: int, tmp_path_factory: pytest.TempPathFactory) -> None:
     shutil.copytree(MEASURED, "logs")
-    changes = {"network.latency": {"kind": "empirical", "file": "logs/latencies.txt"}}
+    changes = {"network.latency": {"kind": "empirical", "values": ["5ms", "50ms"]}}
     options: hbsim.Options = {"conditions": "quiet", "gc": "logs/gc.log"}
     alone = hbsim.sweep("small.toml", VALUES, changes, **options)
     with ProcessPoolExecutor(2, initializer=os.chdir, initargs=(tmp_path_factory.mktemp("empty"),)) as executor:

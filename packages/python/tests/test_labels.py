@@ -31,20 +31,10 @@ def test_scenarios_keep_their_names(names: list[str]) -> None:
 
 
 @pytest.mark.parametrize("names", NAMES, ids=str)
-def test_regions_and_files_keep_their_names(names: list[str]) -> None:
-    for name in names:
-        Path(name).write_text("5ms\n")
-    values = {"cluster.monitors_in": names, "latency": [{"kind": "empirical", "file": name} for name in names]}
-    results = hbsim.sweep("small.toml", values, {"cluster": {"regions": dict.fromkeys(names, 3)}}, detections=True)
+def test_regions_keep_their_names(names: list[str]) -> None:
+    regions = {"cluster": {"regions": dict.fromkeys(names, 3)}}
+    results = hbsim.sweep("small.toml", {"cluster.monitors_in": names}, regions, detections=True)
     assert_labels(results, "monitors_in", names)
-    assert_labels(results, "latency_file", names)
-
-
-@pytest.mark.parametrize("names", [["007", "08"], ["1e3", "2"], ["TRUE", "False"]], ids=str)
-def test_a_key_that_takes_names_or_numbers_keeps_its_names(names: list[str]) -> None:
-    Path("times.csv").write_text(",".join(names) + "\n5ms,6ms\n")
-    latencies = [{"kind": "empirical", "file": "times.csv", "format": "csv", "column": name} for name in names]
-    assert_labels(hbsim.sweep("small.toml", {"latency": latencies}, detections=True), "latency_column", names)
 
 
 def test_swept_numbers_stay_numbers_and_empty_cells_stay_missing() -> None:

@@ -36,21 +36,6 @@ def test_a_single_duration_can_be_swept() -> None:
     assert hbsim.sweep("small.toml", {"timeout": timedelta(seconds=4)}).timeout_s.item() == 4
 
 
-@pytest.mark.parametrize(
-    "sweep",
-    [
-        {"network.latency.file": ["slow.txt"]},
-        {"network": {"latency": {"file": np.array(["slow.txt"])}}},
-        {"cases": {"slow": {"network.latency.file": Path("slow.txt")}}},
-    ],
-)
-def test_the_sweep_of_a_dictionary_finds_files_in_the_current_folder(sweep: dict[str, object]) -> None:
-    Path("fast.txt").write_text("1ms\n")
-    Path("slow.txt").write_text("1500ms\n")
-    scenario = small_with(sweep) | {"network.latency": {"kind": "empirical", "file": "fast.txt"}}
-    assert hbsim.sweep(scenario).detection_s_mean.item() > 3
-
-
 @pytest.mark.parametrize("empty", [[], iter([]), np.array([])], ids=["list", "iterator", "array"])
 @pytest.mark.parametrize(
     ("function", "option"),

@@ -49,7 +49,7 @@ const ENGINE_DELAY_MS = 600;
 function useEngineRevision(): string {
   const [isDue, setDue] = useState(false);
   useEffect(() => void setTimeout(() => setDue(true), ENGINE_DELAY_MS), []);
-  const scenario = { name: "any", text: "cluster.nodes = 2\ntopology.kind = 'swim'", files: [], set: [] };
+  const scenario = { name: "any", text: "cluster.nodes = 2\ntopology.kind = 'swim'", set: [] };
   return String(useAnswer<Description>(quick, isDue ? { describe: { scenario } } : null).fresh?.data.engine ?? "");
 }
 

@@ -1,12 +1,11 @@
-// What `hbsim play` has written into the page: a link, and the files that its scenario names.
+// What `hbsim play` has written into the page: a link, and the conditions of its options.
 
 import type { InputFile } from "./engine/types";
 
 export const startLink = document.querySelector<HTMLMetaElement>('meta[name="start"]')?.content ?? "";
 
 const values = new URLSearchParams(startLink.split("?")[1]);
+const name = values.get("file");
 
-/** They can be logs, so they never enter the address. */
-export const startFiles: InputFile[] = values
-  .getAll("file")
-  .map((name, index) => ({ name, text: values.getAll("content")[index] ?? "" }));
+/** They can come from logs, so they never enter the address. */
+export const startConditions: InputFile | null = name === null ? null : { name, text: values.get("content") ?? "" };

@@ -88,14 +88,8 @@ test("the CSV of a sweep is that of its command", async ({ page }) => {
 });
 
 for (const [what, own] of [
-  [
-    "a file of the user, and with the log that it names",
-    "scenarios/faults/measured-pauses.toml --nodes 5 --seed 3 --replications 1",
-  ],
-  [
-    "a built-in scenario, and with the log that --set names",
-    `game --set 'network.latency={kind="empirical",file="scenarios/measured/latencies.txt"}'`,
-  ],
+  ["a file of the user", "scenarios/faults/measured-pauses.toml --nodes 5 --seed 3 --replications 1"],
+  ["a built-in scenario, and with the log that --gc names", "game --gc scenarios/measured/gc.log"],
 ]) {
   test(`hbsim play starts with ${what}`, async ({ page }, info) => {
     const file = info.outputPath("page.html");

@@ -156,12 +156,12 @@ fn cases() -> Vec<Case> {
             "there is no node `nnn",
         ),
         (
-            "long-file-name",
+            "long-measured-value",
             good_with(&format!(
-                "network.latency = {{ kind = \"empirical\", file = \"{}\" }}\n",
+                "network.latency = {{ kind = \"empirical\", values = [\"{}\"] }}\n",
                 "f".repeat(500_000)
             )),
-            Some((4, 48)),
+            Some((4, 51)),
             "ffffffff",
         ),
         (

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::panic::{UnwindSafe, catch_unwind};
-use std::path::Path;
 
 use hbsim_base::config::Document;
 use hbsim_sim::scenario::Scenario;
@@ -167,7 +166,7 @@ fn damage_each_scenario(cases: &[u64]) {
             counts.add(&bytes, || {
                 let text = Document::decode_text("damaged.toml", &bytes)?;
                 let document = Document::parse("damaged.toml", &text)?;
-                Scenario::read(&document, Path::new("no-such-folder")).map(drop)
+                Scenario::read(&document).map(drop)
             });
         }
     }
@@ -194,10 +193,7 @@ fn a_damaged_sweep_never_causes_a_panic() {
                 let mut document = Document::parse("damaged.toml", &text)?;
                 let sweep = Sweep::extract(&mut document, &[], &[])?;
                 assert_eq!(sweep.labels(sweep.combinations() - 1).len(), sweep.columns().len());
-                sweep
-                    .cells(&document, &Path::new("no-such-folder").into())
-                    .take(5)
-                    .try_for_each(|cell| cell.map(drop))
+                sweep.cells(&document).take(5).try_for_each(|cell| cell.map(drop))
             });
         }
     }

@@ -234,7 +234,7 @@ fn a_table_never_replaces_the_scenario() {
     let scenario = hbsim_ok(&["show", "first"]).stdout;
     fs::write(&file, &scenario).expect("the file can be written");
     let output = hbsim(&["run", utf8(&file), "--out", utf8(&file), "--replace"]);
-    assert!(output.stderr.contains("the scenario reads it"), "{}", output.stderr);
+    assert!(output.stderr.contains("the command reads it"), "{}", output.stderr);
     assert_eq!(fs::read_to_string(&file).expect("the file exists"), scenario);
 }
 

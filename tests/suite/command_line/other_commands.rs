@@ -75,22 +75,9 @@ fn a_built_in_scenario_with_a_file_can_be_copied_and_changed() {
         |name: &str| hbsim_in(&folder, &["run", name, "--replications", "1", "--format", "csv"]);
     let expected = run("measured-network");
     assert_eq!(expected.code, Some(0));
-    for subfolder in ["measured", "mine"] {
-        fs::create_dir(folder.join(subfolder)).expect("the folder can be created");
-    }
-    for (name, file) in [
-        ("measured-network", "mine/measured-network.toml"),
-        ("measured/latencies.txt", "measured/latencies.txt"),
-    ] {
-        fs::write(folder.join(file), hbsim_in(&folder, &["show", name]).stdout)
-            .expect("the file can be written");
-    }
-    assert_eq!(run("mine/measured-network.toml").stdout, expected.stdout);
-    // A file that an argument names is in the current folder.
-    fs::write(folder.join("mine.log"), "20ms\n").expect("a file");
-    let set = ["check", "measured-network", "--set", "network.latency.file=mine.log"];
-    let report = hbsim_in(&folder, &set).stdout;
-    assert!(report.contains("1 duration from mine.log"), "{report}");
+    let copy = hbsim_in(&folder, &["show", "measured-network"]).stdout;
+    fs::write(folder.join("mine.toml"), copy).expect("the file can be written");
+    assert_eq!(run("mine.toml").stdout, expected.stdout);
 }
 
 #[test]

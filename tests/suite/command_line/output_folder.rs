@@ -101,46 +101,18 @@ fn the_stored_records_are_enough_to_compute_the_summary() {
 }
 
 #[test]
-fn files_that_the_scenario_names_are_copied_into_the_folder() {
+fn a_folder_has_all_measured_latencies_and_does_not_replace_the_scenario_that_is_read() {
     let folder = scratch("output-files");
-    let ping = folder.join("ping.log");
-    fs::create_dir(folder.join("other")).expect("the folder can be created");
-    for (file, text) in [
-        ("ping.log", "6ms\n40ms\n"),
-        ("other/PING.log", "3ms\n"),
-        (
-            "measured.toml",
-            "about = 'file = \"ping.log\"'
-            cluster.nodes = 5
-            topology.kind = 'centralized'
-            detector = { kind = 'timeout', timeout = '1010ms' }
-            network.latency = { kind = 'mixture', parts = [
-                { weight = 1, kind = 'empirical', file = 'ping.log' },
-                { weight = 1, kind = 'empirical', file = 'other/PING.log' },
-                { weight = 1, kind = 'empirical', file = 'ping.log' } ] }\n",
-        ),
-    ] {
-        fs::write(folder.join(file), text).expect("the file can be written");
-    }
     let run = |scenario: &Path, out: &Path| {
-        hbsim(&["run", utf8(scenario), "--quiet", "--out", utf8(out)])
+        hbsim(&["run", utf8(scenario), "--replications=2", "--quiet", "--out", utf8(out)])
     };
     let out = folder.join("out");
     let again = folder.join("again");
-    assert_eq!(run(&folder.join("measured.toml"), &out).code, Some(0));
-    // Each file once. The second of two equal names gets a number.
-    assert_eq!(names_in(&out.join("files")), ["2-PING.log", "ping.log"]);
-    assert_eq!(read(&out.join("files/ping.log")), read(&ping));
+    assert_eq!(run(Path::new("measured-network"), &out).code, Some(0));
 
-    fs::remove_file(&ping).expect("the file can be removed");
     let stored = out.join("scenario.toml");
     assert_eq!(run(&stored, &again).code, Some(0), "the folder needs no other files");
     assert_eq!(read(&again.join("summary.csv")), read(&out.join("summary.csv")));
-    let text = read(&stored);
-    assert!(
-        text.contains("files/2-PING.log") && text.contains("about = 'file = \"ping.log\"'"),
-        "{text}"
-    );
 
     let output = run(&stored, &out);
     assert_eq!(output.code, Some(3));

@@ -21,11 +21,9 @@ fn rich_scenarios() -> Vec<String> {
 fn a_resolved_scenario_is_read_as_the_same_scenario() {
     let built_in = scenarios().into_iter().map(|name| format!("scenarios/{name}.toml"));
     for file in built_in.chain(rich_scenarios()) {
-        let folder = project().join(&file);
-        let folder = folder.parent().expect("the file is in a folder");
         let read = |text: &str| {
             let scenario =
-                Document::parse(&file, text).and_then(|document| Scenario::read(&document, folder));
+                Document::parse(&file, text).and_then(|document| Scenario::read(&document));
             scenario.unwrap_or_else(|error| panic!("{error}"))
         };
         let original =
@@ -58,7 +56,7 @@ fn the_rich_scenarios_use_all_kinds_and_most_keys() {
     }
     for words in [
         "mtbf", "regions", "every", "bucket", "between", "region:", "random:", "each", "monitors",
-        "unit", "lines", "csv", "tsv", "ping", "jvm-gc", "column",
+        "ping",
     ] {
         assert!(text.contains(words), "no scenario has {words}");
     }

@@ -34,47 +34,6 @@ fn no_link_is_followed_at_a_name_that_hbsim_has_made_up() {
 }
 
 #[test]
-fn only_the_numbers_of_a_private_file_reach_errors_and_results() {
-    let csv = "format = 'csv', column = 'time'";
-    for (content, format, error) in [
-        ("1ms\nSECRET", "format = 'lines'", Some("line 2 of ")),
-        ("SECRET,b\n1,2", csv, Some("line 1 of ")),
-        (r#"{"errorType": 1, "error": "SECRET"}"#, "format = 'jvm-gc'", Some("")),
-        ("# SECRET\n1ms", "format = 'lines'", None),
-        ("SECRET,time\nSECRET,1ms", csv, None),
-        ("SECRET\nGC(0) Pause Full (SECRET) 3ms", "format = 'jvm-gc'", None),
-    ] {
-        for name in ["../private", "link", "up/private", ".env"] {
-            let latency =
-                format!("network.latency = {{ kind = 'empirical', file = '{name}', {format} }}");
-            let folder =
-                TestFolder::with_scenario("strangers-files", &format!("{SINGLE}{latency}"));
-            fs::write(folder.path("private"), content).expect("it can be written");
-            let output = folder.shell(
-                "mkdir work out; cp small.toml work; cp private work/.env
-                ln -s ../private work/link; ln -s .. work/up
-                hbsim run work/small.toml --out out/run
-                hbsim report out/run --report out/page.html
-                hbsim sweep work/small.toml --sweep seed=1 --shard 1/1 --out out/parts
-                hbsim merge out/parts --out out/sweep",
-            );
-
-            match error {
-                Some(line) => assert!(
-                    output.stderr.starts_with(&format!("error: {line}{name} does not fit")),
-                    "{}",
-                    output.stderr
-                ),
-                None => assert_eq!(output.code, Some(0), "{}", output.stderr),
-            }
-            let files = files_in(&folder.path("out")).into_values().collect::<Vec<_>>().concat();
-            let all = output.stdout + &output.stderr + &String::from_utf8_lossy(&files);
-            assert!(!all.contains("SECRET"), "{name} with {format}");
-        }
-    }
-}
-
-#[test]
 fn a_scenario_that_is_a_link_to_another_kind_of_file_is_not_quoted() {
     let folder = TestFolder::with_scenario("strangers-linked-scenario", SINGLE);
     folder.shell("mkdir work; ln -s ../private work/a.toml");
@@ -114,16 +73,9 @@ fn no_detour_quotes_a_private_file() {
 fn no_name_sends_control_characters_to_the_terminal() {
     let hostile = "x\u{1b}]0;a\u{7}\u{9b}\r\nFORGED";
     let folder = TestFolder::with_scenario("strangers-names", SINGLE);
-    let escaped = hbsim_base::config::ValueKind::Text(hostile.to_owned());
-    let latency = "network.latency.kind = 'empirical'";
     for (name, text) in [
         (hostile.to_owned(), "1ms".to_owned()),
         (format!("{hostile}.toml"), format!("{SINGLE}# \u{9b}")),
-        ("file.toml".to_owned(), format!("{SINGLE}{latency}\nnetwork.latency.file = {escaped}")),
-        (
-            "sweep.toml".to_owned(),
-            format!("{SINGLE}{latency}\n[sweep]\nlatency.file = [{escaped}]"),
-        ),
         ("texts.toml".to_owned(), format!("{SINGLE}[sweep]\nabout = ['a', \"b\\r\\nFORGED\"]")),
     ] {
         fs::write(folder.path(&name), text).expect("it can be written");
@@ -135,14 +87,13 @@ fn no_name_sends_control_characters_to_the_terminal() {
         "run small.toml --in NAME",
         "run small.toml --ping NAME",
         "run small.toml --report NAME",
-        "run file.toml --all",
         "check NAME.toml",
         "why NAME.toml",
         "show NAME.toml",
         "show NAME.toml --resolved",
         "compare NAME.toml NAME.out --all",
-        "sweep sweep.toml --all",
-        "sweep sweep.toml --format csv",
+        "sweep texts.toml --all",
+        "sweep texts.toml --format csv",
         "sweep texts.toml --dry-run",
         "sweep NAME.toml --shard 1/2 --out NAME.parts",
         "merge NAME.parts",

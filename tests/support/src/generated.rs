@@ -128,8 +128,7 @@ fn test_name() -> String {
     thread::current().name().unwrap_or_default().replace("::", "-")
 }
 
-/// Returns the path of its file. That lies as deep in the project as the past failures do, so the
-/// relative paths in it are right in both places.
+/// Returns the path of its file.
 pub fn write_scenario(generated: &Generated) -> PathBuf {
     let folder = project().join("target/tmp/generated").join(test_name());
     fs::create_dir_all(&folder).expect("the folder can be created");

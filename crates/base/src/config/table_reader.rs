@@ -452,6 +452,11 @@ impl<'a> ValuePosition<'a> {
         self.key
     }
 
+    /// The position for the items of a list, whose bounds only limit its length.
+    pub(super) fn without_bounds(&self) -> Self {
+        ValuePosition { bounds: UNBOUNDED, ..*self }
+    }
+
     /// Reads a value of this type, and checks the bounds.
     pub fn read<C, T: FromValue<C>>(&self, value: &Value, context: &C) -> Option<T> {
         let read = T::from_value(value, self, context)?;

@@ -1,28 +1,20 @@
 //! Tests that every latency distribution must pass.
 
 mod agreement;
-mod files;
 mod known;
 mod reading;
-
-use std::path::{Path, PathBuf};
 
 use hbsim_base::config::{Document, Table, read_table};
 use hbsim_base::error::Diagnostics;
 
 use super::LatencyDistribution;
 
-/// The folder with the files of durations.
-fn folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("src/latencies/tests")
-}
-
 /// Reads a distribution, or returns the error messages.
-fn read_in(folder: &Path, keys: &str) -> Result<LatencyDistribution, String> {
+fn read(keys: &str) -> Result<LatencyDistribution, String> {
     let document = Document::parse("test.toml", keys)?;
     let diagnostics = Diagnostics::default();
     let distribution = read_table(document.root(), "latency", &diagnostics, |table| {
-        LatencyDistribution::read(table, &folder.into())
+        LatencyDistribution::read(table, &())
     });
     match distribution {
         Some(distribution) if diagnostics.count() == 0 => Ok(distribution),
@@ -31,7 +23,7 @@ fn read_in(folder: &Path, keys: &str) -> Result<LatencyDistribution, String> {
 }
 
 fn distribution(keys: &str) -> LatencyDistribution {
-    read_in(&folder(), keys).unwrap_or_else(|page| panic!("{keys}\n{page}"))
+    read(keys).unwrap_or_else(|page| panic!("{keys}\n{page}"))
 }
 
 /// A distribution to test.
@@ -115,11 +107,12 @@ const DISTRIBUTIONS: &[Example] = &[
         first_draws_ns: [16_771_838, 23_993_233, 72_874_870],
     },
     Example {
-        keys: "kind = \"empirical\"\nfile = \"durations.txt\"\nformat = \"lines\"",
+        keys: "kind = \"empirical\"\nvalues = [\"900us\", \"1.5ms\", \"1.5ms\", \
+               \"12.3ms\", \"250ms\"]",
         first_draws_ns: [1_500_000, 12_300_000, 250_000_000],
     },
     Example {
-        keys: "kind = \"empirical\"\nfile = \"numbers.txt\"\nformat = \"lines\"\nunit = \"ms\"\n\
+        keys: "kind = \"empirical\"\nvalues = [\"900us\", \"1ms\", \"12.3ms\", \"250ms\"]\n\
          floor = \"1ms\"",
         first_draws_ns: [2_000_000, 13_300_000, 251_000_000],
     },

@@ -138,7 +138,6 @@ fn steps_of(path: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
 
     use hbsim_base::units::Span;
 
@@ -152,7 +151,7 @@ mod tests {
         for change in changes {
             document.set(change)?;
         }
-        Scenario::read(&document, Path::new(""))?.to_resolved_toml()
+        Scenario::read(&document)?.to_resolved_toml()
     }
 
     #[test]

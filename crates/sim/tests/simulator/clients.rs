@@ -9,7 +9,6 @@ use hbsim_engine::truth::StopReason;
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::single_run::run_in_detail;
 use hbsim_test_support::built_in::{self, scenarios};
-use hbsim_test_support::project;
 use hbsim_test_support::runs::{compare, first_run, read_with};
 
 const DEEP: &str = "cluster.heartbeats_by=application";
@@ -131,7 +130,7 @@ fn requests_suffer_the_loss_and_the_delay_of_a_degraded_node() {
         // The round trip is too slow if it usually takes over 10 ms, which has a chance of 2/e.
         (&[SLOW, CLIENTS, EXPONENTIAL], 2500.0 * 2.0 / std::f64::consts::E),
     ] {
-        let run = first_run(&read_with(UNWATCHED, project().into(), changes));
+        let run = first_run(&read_with(UNWATCHED, changes));
         let found = run.clients().failed_total();
         assert!((found - failed).abs() <= 0.005 * failed, "{changes:?}: {found}, not {failed}");
     }
@@ -498,8 +497,8 @@ fn with_fencing_conflicting_writes_go_from_some_to_none() {
     ]);
 }
 
-fn simulate(name: &str, text: &str, changes: &[&str]) -> (Scenario, EngineOutput) {
-    let scenario = read_with(text, built_in::find(name).expect(name).input_files(), changes);
+fn simulate(text: &str, changes: &[&str]) -> (Scenario, EngineOutput) {
+    let scenario = read_with(text, changes);
     let output =
         run_in_detail(&scenario, 0, None, &RunControl::default()).expect("nothing stops it");
     (scenario, output)
@@ -555,14 +554,14 @@ fn compare_with_and_without_clients(folder: &str) -> u32 {
         // Requests that wait in a backlog change the run. So it is compared without its own
         // clients.
         if table.remove("clients").is_some_and(|clients| clients.get("backlog").is_some()) {
-            let (scenario, output) = simulate(&name, &text, &[]);
+            let (scenario, output) = simulate(&text, &[]);
             let downtime = false_downtime_nanos(&output, Time::ZERO + scenario.warmup);
             assert_eq!(downtime, output.outcome.false_downtime_nanos, "{name}");
             text = table.to_string();
         }
 
-        let (scenario, with_clients) = simulate(&name, &text, &["clients.rate=1/s"]);
-        let (_, as_shipped) = simulate(&name, &text, &[]);
+        let (scenario, with_clients) = simulate(&text, &["clients.rate=1/s"]);
+        let (_, as_shipped) = simulate(&text, &[]);
         let expected = as_shipped.outcome.false_downtime_nanos;
         assert_eq!(
             false_downtime_nanos(&with_clients, Time::ZERO + scenario.warmup),
@@ -588,7 +587,7 @@ fn only_actions_that_change_a_node_leave_the_fast_path() {
         ("fence={}", false),
     ] {
         let text = built_in::find("hung-node").expect("it is built in").text;
-        let (_, output) = simulate("hung-node", text, &[&format!("actions={{{actions}}}")]);
+        let (_, output) = simulate(text, &[&format!("actions={{{actions}}}")]);
         assert_eq!(output.counted_messages > 0, is_fast, "{actions}");
     }
 }
@@ -680,7 +679,7 @@ fn clients_without_retries_retry_no_request() {
             detector = {{ kind = 'timeout', timeout = '20s' }}
             faults = [{{ kind = 'crash', nodes = 'each', mtbf = '5m', for = '1m' }}]"
         );
-        let run = first_run(&read_with(&text, project().into(), &[]));
+        let run = first_run(&read_with(&text, &[]));
         assert_eq!(Estimates::of(&[run]).value(Metric::RetriedRequests), Some(0.0), "{nodes}");
     }
 }

@@ -1,6 +1,5 @@
 //! The timeouts and heartbeats of a node follow its own clock.
 
-use hbsim_test_support::project;
 use hbsim_test_support::runs::{SMALL_CLUSTER, check_small_cluster, read_with};
 
 use crate::fast_path::compare_both_ways;
@@ -59,7 +58,7 @@ fn the_fast_path_knows_the_clock_of_a_follower() {
     for node in ["n0", "n1"] {
         for drift in [-500_000, 9_000_000] {
             let fault = format!("faults=[{{kind='clock',nodes='{node}',at='1m',drift={drift}}}]");
-            let scenario = read_with(SMALL_CLUSTER, project().into(), &[THREE, LEADER, &fault]);
+            let scenario = read_with(SMALL_CLUSTER, &[THREE, LEADER, &fault]);
             compare_both_ways(&scenario, &fault);
         }
     }

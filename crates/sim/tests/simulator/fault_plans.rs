@@ -1,7 +1,5 @@
 //! The events that each fault plans, read from scenarios.
 
-use std::path::Path;
-
 use hbsim_base::config::Document;
 use hbsim_base::units::Time;
 use hbsim_engine::faults::plan_all;
@@ -18,7 +16,7 @@ fn scenario(head: &[&str], faults: &[&str]) -> Scenario {
     let tables: String = faults.iter().map(|fault| format!("[[faults]]\n{fault}\n")).collect();
     let text = format!("duration = '1h'\n{}\n{tables}", head.join("\n"));
     let document = Document::parse("faults", &text).expect("it is TOML");
-    Scenario::read(&document, Path::new("")).unwrap_or_else(|page| panic!("{page}"))
+    Scenario::read(&document).unwrap_or_else(|page| panic!("{page}"))
 }
 
 fn plan(scenario: &Scenario, run: u64) -> Vec<(Time, FaultEvent)> {
@@ -326,8 +324,7 @@ fn all_faults_read_back_from_their_resolved_form() {
     let first = scenario(&head, &[&MIXED[..], &more[..]].concat());
     let resolved = first.to_resolved_toml().expect("it can be written");
     let document = Document::parse("faults", &resolved).expect("it is TOML");
-    let second = Scenario::read(&document, Path::new(""))
-        .unwrap_or_else(|page| panic!("{page}\n{resolved}"));
+    let second = Scenario::read(&document).unwrap_or_else(|page| panic!("{page}\n{resolved}"));
     assert_eq!(second.to_resolved_toml().expect("it can be written"), resolved);
     assert_eq!(format!("{:?}", plan(&second, 0)), format!("{:?}", plan(&first, 0)));
 }

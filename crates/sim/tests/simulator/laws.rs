@@ -21,7 +21,6 @@ use hbsim_engine::metrics::{Estimates, Metric, RunRecord};
 use hbsim_engine::protocol::NodeRole;
 use hbsim_engine::topologies::NodePart;
 use hbsim_sim::scenario::Scenario;
-use hbsim_test_support::project;
 use hbsim_test_support::runs::{all_runs, first_run, read_with};
 
 /// The end of a fault that has none.
@@ -37,7 +36,7 @@ fn five_nodes(faults: &str, changes: &[&str]) -> Estimates {
         detector = {{ kind = 'timeout', timeout = '5s' }}
         faults = [{faults}]"
     );
-    Estimates::of(&all_runs(&read_with(&text, project().into(), changes)))
+    Estimates::of(&all_runs(&read_with(&text, changes)))
 }
 
 /// A sum is that of all runs.
@@ -66,7 +65,7 @@ impl Setting {
         let faults = Vec::from_iter(numbered.map(|(at, fault)| format!("faults.{at}={fault}")));
         let mut changes = settings.to_vec();
         changes.extend(faults.iter().map(String::as_str));
-        read_with(&self.text, project().into(), &changes)
+        read_with(&self.text, &changes)
     }
 
     /// Law 1: a fault that begins after a crash was detected does not change that detection.

@@ -1,7 +1,6 @@
 //! An observer changes its opinion when a real one would, also where several rules meet.
 
 use hbsim_sim::{Estimates, Metric};
-use hbsim_test_support::project;
 use hbsim_test_support::runs::{first_run, read_with};
 
 /// Checks a metric to two decimal places. Each line of `text` sets a key, and so does each of the
@@ -20,7 +19,7 @@ pub(crate) fn assert_metric(text: &str, changes: &[&str], metric: &str, expected
             complete += &format!("\n{key} = {default}");
         }
     }
-    let run = first_run(&read_with(&complete, project().into(), changes));
+    let run = first_run(&read_with(&complete, changes));
     let found =
         Estimates::of(&[run]).value(Metric::from_name(metric).expect(metric)).expect(metric);
     assert!((found - expected).abs() < 0.005, "{changes:?}: {metric} is {found}, not {expected}");

@@ -22,7 +22,7 @@ fn simulate(paper: &str, changes: &[String]) -> Vec<RunRecord> {
     let text =
         fs::read_to_string(project().join(format!("tests/data/papers/{paper}.toml"))).expect(paper);
     let changes = Vec::from_iter(changes.iter().map(String::as_str));
-    all_runs(&read_with(&text, project().into(), &changes))
+    all_runs(&read_with(&text, &changes))
 }
 
 fn estimate(runs: &[RunRecord], metric: &str) -> f64 {

@@ -1,7 +1,5 @@
 //! The help for a wrong selector of nodes only suggests selectors that work.
 
-use std::path::Path;
-
 use hbsim_base::config::Document;
 use hbsim_sim::scenario::Scenario;
 
@@ -11,7 +9,7 @@ fn refusal(cluster: &str, topology: &str, rest: &str) -> Option<String> {
          detector = {{ kind = 'misses' }}\n{rest}\n"
     );
     let document = Document::parse("advised", &text).expect("it is TOML");
-    Scenario::read(&document, Path::new("")).err().map(String::from)
+    Scenario::read(&document).err().map(String::from)
 }
 
 const FAULT: &str = "[[faults]]\nat = '1m'\n";

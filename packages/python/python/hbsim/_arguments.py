@@ -73,32 +73,12 @@ def scenario_name(scenario: Scenario) -> str:
     """
     if not isinstance(scenario, Mapping):
         return file_name(scenario)
-    text = "".join(f"{toml(key)} = {toml(with_absolute_files(value))}\n" for key, value in nested(scenario).items())
+    text = "".join(f"{toml(key)} = {toml(value)}\n" for key, value in nested(scenario).items())
     folder = user_cache_path("hbsim") / hashlib.sha256(text.encode()).hexdigest()[:16]
     make_private_folder(folder.parent)
     make_private_folder(folder)
     write_whole(folder / "scenario.toml", text.encode(), private=True)
     return str(folder / "scenario.toml")
-
-
-def with_absolute_files(value: object, key: str = "") -> object:
-    """A file names others from its own folder, but a dictionary from the current one."""
-    match value:
-        # In a sweep, the key can be a whole path, such as `network.latency.file`.
-        case str() | os.PathLike() if key.split(".")[-1] == "file":
-            return os.path.abspath(file_name(value))
-        case Mapping():
-            return {name: with_absolute_files(inner, str(name)) for name, inner in value.items()}
-        case Iterable() if not isinstance(value, str):
-            return [with_absolute_files(inner, key) for inner in value]
-    return value
-
-
-def with_files_of(scenarios: Iterable[Scenario], changes: Changes | None) -> Changes | None:
-    """Changes name files from the same folder as their scenarios. For dictionaries, that is the current one."""
-    if isinstance(changes, Mapping) and all(isinstance(scenario, Mapping) for scenario in scenarios):
-        return {key: with_absolute_files(value, str(key)) for key, value in changes.items()}
-    return changes
 
 
 def nested(scenario: Mapping[str, object]) -> dict[str, object]:

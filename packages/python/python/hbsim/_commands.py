@@ -23,7 +23,6 @@ from ._arguments import (
     option,
     scenario_arguments,
     scenario_name,
-    with_files_of,
 )
 from ._program import Error, call
 from ._results import Chart, Page, Results, read_results
@@ -61,7 +60,6 @@ def sweep(
     The results are the same as without it.
     """
     arguments = command("sweep", [scenario], changes, options, Options)
-    values = with_files_of([scenario], values)
     arguments += assignments("--sweep", values, as_lists=True) + option("--where", where, may_be_empty=True)
     if executor is None:
         return simulate(arguments, options)
@@ -148,7 +146,7 @@ def command(
 ) -> list[str]:
     """The arguments that all commands with scenarios have."""
     check_names(options, known)
-    return [name, *map(scenario_name, scenarios), *scenario_arguments(with_files_of(scenarios, changes), options)]
+    return [name, *map(scenario_name, scenarios), *scenario_arguments(changes, options)]
 
 
 def simulate(arguments: list[str], options: Options, main_table: str = "summary") -> Results:

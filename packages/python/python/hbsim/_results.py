@@ -18,8 +18,8 @@ PAGE_SIGNATURE, CHART_SIGNATURE = b'<meta name="generator" content="hbsim', b'<s
 SIGNATURE_WITHIN = 1000
 
 # CSV has no types. These columns hold texts even if all of them look like numbers. A swept key can have a prefix, as in
-# `latency_file`.
-TEXT_COLUMN = re.compile(r"scenario|setting|digest|(.*_)?(case|name|about|kind|file|channel|monitors_in)")
+# `faults_0_channel`.
+TEXT_COLUMN = re.compile(r"scenario|setting|digest|(.*_)?(case|name|about|kind|channel|monitors_in)")
 # How the program writes a swept value that is not a text. It never writes `007`, `1e3` or `TRUE`.
 NUMBER_OR_BOOLEAN = r"-?(?:(?:0|[1-9]\d*)(?:\.\d+)?(?:e[-+]?\d\d+)?|inf)|true|false"
 # The program writes `'+10%` for `+10%`, so that a spreadsheet does not take it for a formula.

@@ -15,7 +15,6 @@ export type Conditions = { built_in: string } | { file: InputFile } | { measured
 export interface ScenarioInput {
   name: string;
   text: string;
-  files: InputFile[];
   set: Assignment[];
   conditions?: Conditions | null;
   nodes?: number | null;

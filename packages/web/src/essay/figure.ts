@@ -78,7 +78,7 @@ const TEXTS = import.meta.glob<string>("./scenarios/*.toml", { query: "?raw", im
 /** Its name is its path in the repository, so that the command of a run works there. */
 export function scenarioFile(name: string): ScenarioInput {
   const text = TEXTS[`./scenarios/${name}.toml`] ?? "";
-  return { name: `packages/web/src/essay/scenarios/${name}.toml`, text, files: [], set: [] };
+  return { name: `packages/web/src/essay/scenarios/${name}.toml`, text, set: [] };
 }
 
 export function slider(

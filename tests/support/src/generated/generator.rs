@@ -15,8 +15,6 @@ use hbsim_engine::protocol::{Random, RandomPurpose, RandomStreams};
 use hbsim_sim::scenario::Scenario;
 use toml::{Table, Value};
 
-use crate::project;
-
 const START: &str =
     "duration = '150s'\nwarmup = <'0s'|'10s'>\ntopology.interval = <'1s'|'1s'|'500ms'|'730ms'>";
 
@@ -308,8 +306,13 @@ const WORDS: &[(&str, &[&str])] = &[
             "{ kind = <'pareto'|'weibull'>, scale = '5ms', shape = 1.2, cap = '2s' }",
             "{ kind = 'mixture', parts = [{ weight = 9, kind = 'constant', value = '1ms' }, \
              { weight = 1, kind = 'uniform', min = '100ms', max = '2s' }] }",
-            "{ kind = 'empirical', <file = 'measured/latencies.txt'\
-             |file = 'measured/pauses.csv', format = 'csv', column = 'pause_ms', unit = 'ms'> }",
+            concat!(
+                "{ kind = 'empirical', values = <",
+                include_str!("latencies.txt"),
+                "|",
+                include_str!("pauses.txt"),
+                "> }"
+            ),
         ],
     ),
     ("QUICK", &["hold = '20s', window = '30s'"]),
@@ -364,10 +367,6 @@ const MAX_FAULTS: u32 = 6;
 /// The settings that a user has, as multiples of the defaults, and the changes to them that are
 /// tried.
 const CURRENT_FACTORS: [f64; 6] = [1.0, 1.0, 1.0, 0.6, 1.5, 2.0];
-
-/// The folder of the measurements, as the settings above name it, and as a stored scenario does.
-const MEASURED: &str = "measured/";
-const MEASURED_IN_FILES: &str = "../../../../scenarios/measured/";
 
 /// A valid scenario.
 #[derive(Clone)]
@@ -571,7 +570,7 @@ impl Generated {
         settings
             .into_iter()
             .for_each(|setting| document.set(setting).expect("it is an assignment"));
-        Scenario::read(&document, project()).expect("the settings are valid")
+        Scenario::read(&document).expect("the settings are valid")
     }
 
     /// The seed from which it was generated.
@@ -610,17 +609,16 @@ impl Generated {
 
     /// The scenario as TOML.
     pub fn text(&self) -> String {
-        text_of(&self.table)
+        self.table.to_string()
     }
 
     pub(super) fn write_to(&self, file: &Path) {
-        let text = self.table.to_string().replace(MEASURED, MEASURED_IN_FILES);
-        fs::write(file, text).expect("the file can be written");
+        fs::write(file, self.text()).expect("the file can be written");
     }
 
     pub(super) fn from_file(file: &Path) -> Generated {
         let text = fs::read_to_string(file).expect("the file can be read");
-        let table = text.replace(MEASURED_IN_FILES, MEASURED).parse().expect("it is TOML");
+        let table = text.parse().expect("it is TOML");
         Generated::read(table).expect("the scenario is valid; if not, `hbsim check` says why")
     }
 
@@ -638,15 +636,9 @@ impl Generated {
     }
 
     fn read(table: Table) -> Option<Generated> {
-        let document = Document::parse("generated.toml", &text_of(&table)).expect("it is TOML");
-        Some(Generated { scenario: Scenario::read(&document, project()).ok()?, table })
+        let document = Document::parse("generated.toml", &table.to_string()).expect("it is TOML");
+        Some(Generated { scenario: Scenario::read(&document).ok()?, table })
     }
-}
-
-/// Files have their full paths, so that the text works in any folder.
-fn text_of(table: &Table) -> String {
-    let folder = project().join("scenarios/measured/").to_string_lossy().replace('\\', "/");
-    table.to_string().replace(MEASURED, &folder)
 }
 
 /// Adds the keys of `new`. Faults are appended, and a table with another `kind` replaces the old

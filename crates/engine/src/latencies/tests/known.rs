@@ -134,13 +134,13 @@ const EXPECTED_VALUES: &[Known] = &[
         mean: 0.026_630_204_727_226,
     },
     Known {
-        keys: "kind = 'empirical'\nfile = 'durations.txt'",
+        keys: "kind = 'empirical'\nvalues = ['12.3ms', '900us', '1.5ms', '1.5ms', '0.25s']",
         cdf: (0.0015, 0.6),
         quantile: (0.8, 0.0123),
         mean: 0.053_24,
     },
     Known {
-        keys: "kind = 'empirical'\nfile = 'numbers.txt'\nunit = 'ms'",
+        keys: "kind = 'empirical'\nvalues = ['12.3ms', '0.9ms', '1ms', '250ms']",
         cdf: (0.2, 0.75),
         quantile: (0.5, 0.001),
         mean: 0.066_05,
@@ -182,7 +182,13 @@ fn levels_0_and_1_are_the_lowest_and_highest_latency() {
         ("kind = \"exponential\"\nmean = \"1s\"\nfloor = \"1s\"", 1.0, infinite, 2.0),
         ("kind = \"uniform\"\nmin = \"1s\"\nmax = \"3s\"\nfloor = \"1s\"", 2.0, 4.0, 3.0),
         ("kind = \"uniform\"\nmin = \"1s\"\nmax = \"3s\"\ncap = \"500ms\"", 0.5, 0.5, 0.5),
-        ("kind = \"empirical\"\nfile = \"durations.txt\"\ncap = \"100ms\"", 0.0009, 0.1, 0.023_24),
+        (
+            "kind = \"empirical\"\nvalues = ['12.3ms', '900us', '1.5ms', '1.5ms', '0.25s']\n\
+             cap = \"100ms\"",
+            0.0009,
+            0.1,
+            0.023_24,
+        ),
         (
             "kind = \"mixture\"\nparts = [{ weight = 1, kind = \"constant\", value = \"2s\" }, \
              { weight = 1, kind = \"pareto\", scale = \"1s\", shape = 1 }]",

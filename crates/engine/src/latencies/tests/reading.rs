@@ -2,7 +2,7 @@
 
 use hbsim_base::config::Table;
 
-use super::{DISTRIBUTIONS, Example, distribution, folder, read_in};
+use super::{DISTRIBUTIONS, Example, distribution, read};
 use crate::protocol::Latency;
 
 /// keys; error message; suggestion
@@ -108,8 +108,8 @@ const WRONG: &[(&str, &str, &str)] = &[
         "this deviation implies a sigma of 1e-9; it must lie between 0.000001 and 20",
         "kind = \"constant\"",
     ),
-    ("kind = \"empirical\"", "needs `file`", "write file = \"durations.txt\""),
-    ("kind = \"empirical\"\nfile = 3", "expected a text in quotes, found 3", ""),
+    ("kind = \"empirical\"", "needs `values`", "write values = ["),
+    ("kind = \"empirical\"\nvalues = 3", "expected a list", ""),
     ("kind = \"mixture\"", "latency kind \"mixture\" needs `parts`", "write parts = [{ kind ="),
     (
         "kind = \"mixture\"\nparts = []",
@@ -143,7 +143,7 @@ const WRONG: &[(&str, &str, &str)] = &[
 #[test]
 fn each_error_is_reported_once_with_a_suggestion() {
     for (keys, reason, help) in WRONG {
-        let page = read_in(&folder(), keys).expect_err(keys);
+        let page = read(keys).expect_err(keys);
         assert!(
             page.contains(reason) && page.contains(help),
             "expected {reason} … {help} in\n{page}"
@@ -154,10 +154,7 @@ fn each_error_is_reported_once_with_a_suggestion() {
 
 #[test]
 fn all_errors_are_reported_together() {
-    let page = read_in(
-        &folder(),
-        "kind = \"gamma\"\nmean = 1\nshape = 0\nfloor = \"x\"\ncap = true\nbase = 1",
-    );
+    let page = read("kind = \"gamma\"\nmean = 1\nshape = 0\nfloor = \"x\"\ncap = true\nbase = 1");
     assert!(page.as_ref().is_err_and(|page| page.contains("5 errors in")), "{page:?}");
 }
 
@@ -197,7 +194,7 @@ fn a_distribution_in_a_scenario_can_be_read_back() {
         let latency = document.root().get(&["latency".to_owned()]).expect("it was written");
         let diagnostics = hbsim_base::error::Diagnostics::default();
         let read_back = hbsim_base::config::read_table(latency, "latency", &diagnostics, |table| {
-            super::LatencyDistribution::read(table, &folder().as_path().into())
+            super::LatencyDistribution::read(table, &())
         });
         assert_eq!(diagnostics.count(), 0, "{printed}");
         assert_eq!(
@@ -229,8 +226,8 @@ fn a_distribution_describes_itself() {
         ("kind = \"weibull\"\nscale = \"5ms\"\nshape = 2", "weibull, scale 5ms, shape 2"),
         ("kind = \"pareto\"\nscale = \"5ms\"\nshape = 2", "pareto, scale 5ms, shape 2"),
         (
-            "kind = \"empirical\"\nfile = \"durations.txt\"",
-            "empirical, 5 durations from durations.txt",
+            "kind = \"empirical\"\nvalues = ['12.3ms', '900us', '1.5ms', '1.5ms', '0.25s']",
+            "empirical, 5 durations",
         ),
         (
             "kind = \"mixture\"\nparts = [{ weight = 2, kind = \"constant\", value = \"1ms\" }, \
@@ -254,6 +251,6 @@ fn mixtures_can_be_nested() {
     assert_eq!(distribution(&nested(20)).quantile(0.5), 0.001);
     // Deeper ones are read or refused, but never overflow the stack.
     for depth in [50, 500, 5_000] {
-        let _ = read_in(&folder(), &nested(depth));
+        let _ = read(&nested(depth));
     }
 }

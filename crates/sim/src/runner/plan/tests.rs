@@ -1,7 +1,6 @@
 //! Tests which cells form a group and which shard executes a unit.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use hbsim_base::config::{Assignment, Document};
 
@@ -19,7 +18,7 @@ fn plan(topology: &str, sweeps: &[&str]) -> Result<Plan, String> {
     let sweeps: Vec<_> =
         sweeps.iter().map(|axis| Assignment::parse("--sweep", axis).expect("an axis")).collect();
     let sweep = Sweep::extract(&mut document, &sweeps, &[])?;
-    Ok(Plan::of_sweep(document, Path::new("no-such-folder").into(), sweep)?)
+    Ok(Plan::of_sweep(document, sweep)?)
 }
 
 /// The cells of each group.

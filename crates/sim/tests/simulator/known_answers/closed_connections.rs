@@ -1,7 +1,6 @@
 //! Detection by closed connections: a process dies, its host closes the connections, and the
 //! observer is told after one latency, or later if the message is lost and sent again.
 
-use hbsim_test_support::project;
 use hbsim_test_support::runs::{first_run, read_with};
 
 use super::answer_table::AnswerTable;
@@ -90,7 +89,7 @@ fn a_global_monitor_gives_up_a_coordinator_that_closes_its_uplink() {
         ("network.on_disconnect=ignore", 23.001),
         ("faults.0.connections=time-out", 23.001),
     ] {
-        let run = first_run(&read_with(scenario, project().into(), &[change]));
+        let run = first_run(&read_with(scenario, &[change]));
         let (time, _) = run.outcome.first_false_positive.expect("the region is given up");
         assert!((time.seconds() - given_up_s).abs() < 1e-6, "{change}: {time}");
         assert_eq!((run.outcome.false_positives, run.outcome.stuck_down), (3, 0), "{change}");

@@ -79,7 +79,7 @@ export const interval: Figure = {
   ),
 };
 
-const GAME = { name: "game", text: gameText, files: [], set: [] };
+const GAME = { name: "game", text: gameText, set: [] };
 
 export const game: Figure = {
   name: "game",
