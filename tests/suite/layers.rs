@@ -116,11 +116,11 @@ fn a_module_only_uses_modules_below_it() {
 }
 
 #[test]
-fn only_the_dispatch_of_tune_imports_the_advice() {
+fn only_its_command_imports_tune() {
     let mut importers = Vec::new();
     for (file, code) in sources(PROGRAM) {
-        let imports = paths_used(&file, &code).iter().any(|path| folder_of(path) == "advice");
-        if imports && folder_of(&file) != "advice" {
+        let imports = paths_used(&file, &code).iter().any(|path| folder_of(path) == "tune");
+        if imports && folder_of(&file) != "tune" {
             importers.push(file);
         }
     }

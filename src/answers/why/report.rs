@@ -7,8 +7,8 @@ use hbsim_sim::scenario::{Parameter, ParameterRole, Scenario};
 use serde::{Serialize, Serializer};
 
 use super::format_time;
-use crate::analysis::settings::Setting;
 use crate::answers::setup::list_text;
+use crate::search::settings::Setting;
 
 /// The explanation of an incident. Its fields are also the JSON of `why`.
 #[derive(Default, Serialize)]

@@ -1,10 +1,10 @@
 //! Tests of the simulator, without the program. Each module tests one promise to users.
 
+mod api;
 mod causes;
 mod clients;
 mod clocks;
 mod deployments;
-mod entrance;
 mod fast_path;
 mod fault_plans;
 mod generated;
