@@ -6,6 +6,10 @@
 //! factor. This keeps about 12 digits where `exp(ln Γ ...)` would lose half of them. Inverses keep
 //! the root in a bracket, so they terminate for every input.
 //!
+//! The crate statrs has both functions, but its incomplete beta function fails for the counts of a
+//! long simulation. In version 0.19, `beta_reg(1e7, 1e7, 0.5)` gives 0.213 instead of 0.5, and
+//! the inverse can take seconds.
+//!
 //! Arguments outside the domain of a function count as the nearest limit (a probability below 0
 //! counts as 0) and never panic.
 

@@ -15,7 +15,6 @@ pub(super) struct LeadershipCounter {
     /// The nodes that have acted as the leader since `changed_at`, the oldest first.
     leaders: Vec<NodeId>,
     changed_at: Time,
-    had_leader: bool,
     /// Contains the times up to `changed_at`.
     outcome: Leadership,
 }
@@ -45,10 +44,6 @@ impl LeadershipCounter {
         self.count_time(now);
         self.leaders = leaders.to_vec();
         self.changed_at = now;
-        if !self.had_leader {
-            self.had_leader = true;
-            self.outcome.first_election_nanos = self.outcome.leaderless_nanos;
-        }
     }
 
     pub(super) fn finish(mut self, end: Time) -> Leadership {
@@ -96,7 +91,6 @@ mod tests {
         leaders.leaders_changed(&[NodeId(2)], at(24));
         let expected = Leadership {
             leaderless_nanos: nanos(4),
-            first_election_nanos: 0,
             two_leaders_nanos: nanos(2),
             first_two_leaders: Some((at(13), [NodeId(0), NodeId(1)])),
             elections: 2,

@@ -113,7 +113,7 @@ mod tests {
         payloads.add_reference(payload_id);
         assert_eq!(payloads.get(payload_id), [7]);
         payloads.release(payload_id);
-        assert_ne!(payloads.store(&[8]), PayloadId(9));
+        assert_eq!(payloads.store(&[8]), payload_id, "no message carries it any more");
         assert_eq!(payloads.buffers.len(), 1);
     }
 }

@@ -28,9 +28,10 @@ struct Case {
 
 /// All wrong opinions of a run.
 enum WrongOpinions {
-    /// One row for each: observer, subject, start and end in seconds, ending, cause, time of the
-    /// last heartbeat, and the numbers of messages that were lost, blocked, waiting and not sent.
-    /// The last column is how late the heartbeat was. `-` means none.
+    /// One row for each, below a heading. The opinion is held `by` an observer, and is one `of` a
+    /// subject. `start` and `end` are in seconds, and so is `heard`, the time of the last heartbeat.
+    /// `lost`, `blocked`, `waiting` and `unsent` count the messages since then. `late` is how late
+    /// the next heartbeat was. `-` means none.
     Rows(&'static [&'static str]),
     /// The pairs of observer and cause that occur. `*` is any observer.
     Causes(&'static [(&'static str, Cause)]),
@@ -86,7 +87,9 @@ impl WrongOpinions {
     fn matches(&self, scenario: &Scenario, opinions: &[WrongOpinion]) -> bool {
         match self {
             WrongOpinions::Rows(rows) => {
-                opinions.iter().map(|opinion| row(scenario, opinion)).eq(rows.iter().copied())
+                let expected =
+                    rows.iter().map(|row| Vec::from_iter(row.split_whitespace()).join(" "));
+                opinions.iter().map(|opinion| row(scenario, opinion)).eq(expected)
             }
             WrongOpinions::Causes(expected) => {
                 let is_one = |opinion: &WrongOpinion, (observer, cause): &(&str, Cause)| {

@@ -12,7 +12,10 @@ const CASES: [Case; 14] = [
             cluster.nodes = 1
             network.latency = { kind = "constant", value = "100ms" }
             faults = [{ kind = "degrade", nodes = "n0", latency_factor = 50.0, at = "9500ms" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.600000001 15 corrected latency 9 0 0 0 0 2.399999999"]),
+        wrong_opinions: Rows(&[
+            // by of start        end ending    cause   heard lost blocked waiting unsent late
+            "m0   n0 12.600000001 15  corrected latency 9     0    0       0       0      2.399999999",
+        ]),
     },
     Case {
         name: "the timeout is shorter than the interval",
@@ -21,9 +24,10 @@ const CASES: [Case; 14] = [
             cluster.nodes = 1
             detector = { kind = "timeout", timeout = "800ms" }"#,
         wrong_opinions: Rows(&[
-            "m0 n0 0.801000001 1.001 corrected latency 0 0 0 0 0 -",
-            "m0 n0 1.801000001 2.001 corrected latency 1 0 0 0 0 -",
-            "m0 n0 2.801000001 3.001 corrected latency 2 0 0 0 0 -",
+            // by of start       end   ending    cause   heard lost blocked waiting unsent late
+            "m0   n0 0.801000001 1.001 corrected latency 0     0    0       0       0      -",
+            "m0   n0 1.801000001 2.001 corrected latency 1     0    0       0       0      -",
+            "m0   n0 2.801000001 3.001 corrected latency 2     0    0       0       0      -",
         ]),
     },
     Case {
@@ -34,7 +38,10 @@ const CASES: [Case; 14] = [
             detector = { kind = "misses", misses = 3 }
             network.latency = { kind = "constant", value = "10ms" }
             faults = [{ kind = "degrade", nodes = "n0", latency_factor = 30.0, at = "9500ms", for = "5s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.500000001 15.02 corrected latency 9.01 0 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end   ending    cause   heard lost blocked waiting unsent late
+            "m0   n0 12.500000001 15.02 corrected latency 9.01  0    0       0       0      -",
+        ]),
     },
     Case {
         name: "a node has a slow clock",
@@ -86,7 +93,10 @@ const CASES: [Case; 14] = [
             latency = { kind = "constant", value = "5s" }
             [[network.channels]]
             name = "prompt""#,
-        wrong_opinions: Rows(&["m0 n0 3.500000001 5 corrected latency 3 0 0 0 0 1.499999999"]),
+        wrong_opinions: Rows(&[
+            // by of start       end ending    cause   heard lost blocked waiting unsent late
+            "m0   n0 3.500000001 5   corrected latency 3     0    0       0       0      1.499999999",
+        ]),
     },
     Case {
         name: "the latency equals the cutoff",
@@ -103,7 +113,10 @@ const CASES: [Case; 14] = [
             detector = { kind = "timeout", timeout = "3500ms", cutoff = "200ms" }
             network.latency = { kind = "constant", value = "100ms" }
             faults = [{ kind = "degrade", nodes = "n0", latency_factor = 5.0, at = "9500ms", for = "5s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.600000001 15.1 corrected latency 9 0 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end  ending    cause   heard lost blocked waiting unsent late
+            "m0   n0 12.600000001 15.1 corrected latency 9     0    0       0       0      -",
+        ]),
     },
     Case {
         name: "replies arrive within the probe timeout, but after the cutoff",
@@ -113,7 +126,10 @@ const CASES: [Case; 14] = [
             detector = { kind = "timeout", timeout = "3500ms", cutoff = "200ms" }
             network.latency = { kind = "constant", value = "10ms" }
             faults = [{ kind = "degrade", nodes = "n0", latency_factor = 30.0, at = "9500ms", for = "5s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.520000001 15.02 corrected latency 9.01 0 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end   ending    cause   heard lost blocked waiting unsent late
+            "m0   n0 12.520000001 15.02 corrected latency 9.01  0    0       0       0      -",
+        ]),
     },
     Case {
         name: "the last hop of gossip takes longer than the cutoff",
@@ -137,7 +153,10 @@ const CASES: [Case; 14] = [
             latency = { kind = "constant", value = "300ms" }
             [[network.channels]]
             name = "prompt""#,
-        wrong_opinions: Rows(&["m0 n0 3.500000001 30 run-ended latency 3 0 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start       end ending    cause   heard lost blocked waiting unsent late
+            "m0   n0 3.500000001 30  run-ended latency 3     0    0       0       0      -",
+        ]),
     },
 ];
 

@@ -9,7 +9,10 @@ const CASES: [Case; 13] = [
     Case {
         name: "three heartbeats are lost",
         scenario: r#"faults = [{ kind = "degrade", nodes = "n0", loss = 1.0, at = "9500ms", for = "3s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.501000001 13.001 corrected loss 9 3 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 12.501000001 13.001 corrected loss  9     3    0       0       0      -",
+        ]),
     },
     Case {
         name: "three replies are lost",
@@ -22,7 +25,10 @@ const CASES: [Case; 13] = [
             loss = 1.0
             at = "9500ms"
             for = "3s""#,
-        wrong_opinions: Rows(&["m0 n0 12.500000001 13.002 corrected loss 9.001 3 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 12.500000001 13.002 corrected loss  9.001 3    0       0       0      -",
+        ]),
     },
     Case {
         name: "three replies are lost, and the monitor is paused at the deadline",
@@ -41,7 +47,10 @@ const CASES: [Case; 13] = [
             nodes = "m0"
             at = "12400ms"
             for = "200ms""#,
-        wrong_opinions: Rows(&["m0 n0 12.6 13.002 corrected loss 9.001 3 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 12.6  13.002 corrected loss  9.001 3    0       0       0      -",
+        ]),
     },
     Case {
         name: "three replies are lost, and a peer is paused at the deadline",
@@ -79,7 +88,10 @@ const CASES: [Case; 13] = [
             loss = 1.0
             at = "11500ms"
             for = "1s""#,
-        wrong_opinions: Rows(&["m0 n0 12.500000001 13.002 corrected loss 9.001 3 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 12.500000001 13.002 corrected loss  9.001 3    0       0       0      -",
+        ]),
     },
     Case {
         name: "one of two observers receives no heartbeats",
@@ -91,7 +103,10 @@ const CASES: [Case; 13] = [
             loss = 1.0
             at = "9500ms"
             for = "3s""#,
-        wrong_opinions: Rows(&["n1 n0 12.501000001 13.001 corrected loss 9 3 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "n1   n0 12.501000001 13.001 corrected loss  9     3    0       0       0      -",
+        ]),
     },
     Case {
         name: "all gossip from and to one node is lost",
@@ -114,8 +129,9 @@ const CASES: [Case; 13] = [
             topology = { kind = "hierarchical", phase = "aligned" }
             faults = [{ kind = "degrade", nodes = "n0", loss = 1.0, at = "9500ms", for = "3s" }]"#,
         wrong_opinions: Rows(&[
-            "c-all-0 n0 12.501000001 13.001 corrected loss 9 3 0 0 0 -",
-            "g0 n0 12.502000001 13.002 corrected relay - 0 0 0 0 -",
+            // by    of start        end    ending    cause heard lost blocked waiting unsent late
+            "c-all-0 n0 12.501000001 13.001 corrected loss  9     3    0       0       0      -",
+            "g0      n0 12.502000001 13.002 corrected relay -     0    0       0       0      -",
         ]),
     },
     Case {
@@ -131,7 +147,10 @@ const CASES: [Case; 13] = [
         scenario: r#"
             cluster.nodes = 1
             network = { required_channels = 2, channels = [{ name = "one" }, { name = "two", loss = 1.0 }] }"#,
-        wrong_opinions: Rows(&["m0 n0 3.500000001 30 run-ended loss 3 4 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start       end ending    cause heard lost blocked waiting unsent late
+            "m0   n0 3.500000001 30  run-ended loss  3     4    0       0       0      -",
+        ]),
     },
     Case {
         name: "both channels lose three heartbeats",
@@ -139,7 +158,10 @@ const CASES: [Case; 13] = [
             cluster.nodes = 1
             network = { channels = [{ name = "one" }, { name = "two" }] }
             faults = [{ kind = "degrade", nodes = "n0", loss = 1.0, at = "9500ms", for = "3s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.501000001 13.001 corrected loss 9 6 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 12.501000001 13.001 corrected loss  9     6    0       0       0      -",
+        ]),
     },
     Case {
         name: "TCP sends a heartbeat four times in vain, and later ones wait for it",
@@ -148,7 +170,10 @@ const CASES: [Case; 13] = [
             network = { transport = "tcp", rto = "500ms" }
             faults = [{ kind = "degrade", nodes = "n0", loss = 1.0, at = "9900ms", for = "3s" }]"#,
         // Sent at 10 s, 10.5 s, 11 s, 12 s and 14 s. The heartbeats of 11 s and 12 s had to wait.
-        wrong_opinions: Rows(&["m0 n0 12.501000001 14.001 corrected loss 9 3 0 0 0 1.499999999"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 12.501000001 14.001 corrected loss  9     3    0       0       0      1.499999999",
+        ]),
     },
 ];
 

@@ -11,7 +11,10 @@ const CASES: [Case; 8] = [
         scenario: r#"
             cluster.nodes = 1
             faults = [{ kind = "pause", nodes = "m0", at = "9500ms", for = "5s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 14.5 14.5 corrected observer-pause 9 0 0 5 0 0"]),
+        wrong_opinions: Rows(&[
+            // by of start end  ending    cause          heard lost blocked waiting unsent late
+            "m0   n0 14.5  14.5 corrected observer-pause 9     0    0       5       0      0",
+        ]),
     },
     Case {
         name: "no wrong opinion if messages are read first or a local pause guard is set",
@@ -36,7 +39,10 @@ const CASES: [Case; 8] = [
             cluster.nodes = 1
             topology = { kind = "pull", phase = "aligned", probe_timeout = "500ms" }
             faults = [{ kind = "pause", nodes = "m0", at = "9500ms", for = "5s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 14.5 14.502 corrected observer-pause 9.001 0 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start end    ending    cause          heard lost blocked waiting unsent late
+            "m0   n0 14.5  14.502 corrected observer-pause 9.001 0    0       0       0      -",
+        ]),
     },
     Case {
         name: "a paused peer is declared dead, and declares others dead when it resumes",

@@ -13,8 +13,9 @@ const CASES: [Case; 8] = [
             cluster.capacity = { per_message = "10ms", queue = 1 }
             topology = { kind = "centralized", phase = "aligned" }"#,
         wrong_opinions: Rows(&[
-            "m0 n1 3.500000001 30 run-ended overload - 0 0 4 0 -",
-            "m0 n2 3.500000001 30 run-ended overload - 0 0 4 0 -",
+            // by of start       end ending    cause    heard lost blocked waiting unsent late
+            "m0   n1 3.500000001 30  run-ended overload -     0    0       4       0      -",
+            "m0   n2 3.500000001 30  run-ended overload -     0    0       4       0      -",
         ]),
     },
     Case {
@@ -32,7 +33,10 @@ const CASES: [Case; 8] = [
             topology = { kind = "pull", phase = "aligned", probe_timeout = "500ms" }
             detector = { kind = "misses", misses = 3 }
             faults = [{ kind = "slow", nodes = "n0", added_delay = "800ms", at = "9500ms", for = "5s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.500000001 15.002 corrected overload 9.001 0 0 3 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause    heard lost blocked waiting unsent late
+            "m0   n0 12.500000001 15.002 corrected overload 9.001 0    0       3       0      -",
+        ]),
     },
     Case {
         name: "heartbeats wait at a slow observer",

@@ -9,7 +9,10 @@ const CASES: [Case; 11] = [
     Case {
         name: "a partition of 5 s",
         scenario: r#"faults = [{ kind = "partition", isolate = "n0", at = "9500ms", for = "5s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.501000001 15.001 corrected partition 9 0 3 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause     heard lost blocked waiting unsent late
+            "m0   n0 12.501000001 15.001 corrected partition 9     0    3       0       0      -",
+        ]),
     },
     Case {
         name: "a partition that exists only while a heartbeat is on its way",
@@ -19,7 +22,8 @@ const CASES: [Case; 11] = [
             network.latency = { kind = "constant", value = "600ms" }
             faults = [{ kind = "partition", isolate = "n0", at = "10500ms", for = "200ms" }]"#,
         wrong_opinions: Rows(&[
-            "m0 n0 11.100000001 11.6 corrected partition 9 0 1 0 0 0.499999999",
+            // by of start        end  ending    cause     heard lost blocked waiting unsent late
+            "m0   n0 11.100000001 11.6 corrected partition 9     0    1       0       0      0.499999999",
         ]),
     },
     Case {
@@ -44,7 +48,10 @@ const CASES: [Case; 11] = [
             direction = "in"
             at = "9500ms"
             for = "5s""#,
-        wrong_opinions: Rows(&["m0 n0 12.500000001 15.002 corrected partition 9.001 0 3 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause     heard lost blocked waiting unsent late
+            "m0   n0 12.500000001 15.002 corrected partition 9.001 0    3       0       0      -",
+        ]),
     },
     Case {
         name: "both sides of a partition are wrong about each other",
@@ -53,10 +60,11 @@ const CASES: [Case; 11] = [
             faults = [{ kind = "partition", groups = ["n0", "n1..n2"], at = "9500ms", for = "5s" }]"#,
         // Three heartbeats of the subject are blocked. The messages of the observer do not count.
         wrong_opinions: Rows(&[
-            "n1 n0 12.501000001 15.001 corrected partition 9 0 3 0 0 -",
-            "n2 n0 12.501000001 15.001 corrected partition 9 0 3 0 0 -",
-            "n0 n1 12.501000001 15.001 corrected partition 9 0 3 0 0 -",
-            "n0 n2 12.501000001 15.001 corrected partition 9 0 3 0 0 -",
+            // by of start        end    ending    cause     heard lost blocked waiting unsent late
+            "n1   n0 12.501000001 15.001 corrected partition 9     0    3       0       0      -",
+            "n2   n0 12.501000001 15.001 corrected partition 9     0    3       0       0      -",
+            "n0   n1 12.501000001 15.001 corrected partition 9     0    3       0       0      -",
+            "n0   n2 12.501000001 15.001 corrected partition 9     0    3       0       0      -",
         ]),
     },
     Case {
@@ -80,8 +88,9 @@ const CASES: [Case; 11] = [
             topology = { kind = "hierarchical", phase = "aligned" }
             faults = [{ kind = "partition", isolate = "n0", at = "9500ms", for = "5s" }]"#,
         wrong_opinions: Rows(&[
-            "c-all-0 n0 12.501000001 15.001 corrected partition 9 0 3 0 0 -",
-            "g0 n0 12.502000001 15.002 corrected relay - 0 0 0 0 -",
+            // by    of start        end    ending    cause     heard lost blocked waiting unsent late
+            "c-all-0 n0 12.501000001 15.001 corrected partition 9     0    3       0       0      -",
+            "g0      n0 12.502000001 15.002 corrected relay     -     0    0       0       0      -",
         ]),
     },
     Case {
@@ -100,7 +109,8 @@ const CASES: [Case; 11] = [
             network = { transport = "tcp", rto = "500ms" }
             faults = [{ kind = "partition", isolate = "n0", at = "9900ms", for = "3s" }]"#,
         wrong_opinions: Rows(&[
-            "m0 n0 12.501000001 14.001 corrected partition 9 0 3 0 0 1.499999999",
+            // by of start        end    ending    cause     heard lost blocked waiting unsent late
+            "m0   n0 12.501000001 14.001 corrected partition 9     0    3       0       0      1.499999999",
         ]),
     },
     Case {
@@ -125,7 +135,10 @@ const CASES: [Case; 11] = [
             for = "3s""#,
         // Lost at 10 s, blocked at 11 s, not sent at 12 s and 13 s. The delayed heartbeat arrives
         // at 14.5 s.
-        wrong_opinions: Rows(&["m0 n0 13.501000001 14.501 corrected pause 9 1 1 0 2 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 13.501000001 14.501 corrected pause 9     1    1       0       2      -",
+        ]),
     },
 ];
 

@@ -9,14 +9,20 @@ const CASES: [Case; 10] = [
     Case {
         name: "a pause of 5 s",
         scenario: r#"faults = [{ kind = "pause", nodes = "n0", at = "9500ms", for = "5s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.501000001 14.501 corrected pause 9 0 0 0 3 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 12.501000001 14.501 corrected pause 9     0    0       0       3      -",
+        ]),
     },
     Case {
         name: "a pause that delays one heartbeat",
         scenario: r#"
             detector = { kind = "timeout", timeout = "1200ms" }
             faults = [{ kind = "pause", nodes = "n0", at = "9900ms", for = "400ms" }]"#,
-        wrong_opinions: Rows(&["m0 n0 10.201000001 10.301 corrected pause 9 0 0 0 1 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 10.201000001 10.301 corrected pause 9     0    0       0       1      -",
+        ]),
     },
     Case {
         name: "two overlapping pauses and a lost heartbeat",
@@ -38,7 +44,10 @@ const CASES: [Case; 10] = [
             loss = 1.0
             at = "11600ms"
             for = "1s""#,
-        wrong_opinions: Rows(&["m0 n0 12.501000001 13.001 corrected pause 9 1 0 0 2 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 12.501000001 13.001 corrected pause 9     1    0       0       2      -",
+        ]),
     },
     Case {
         name: "three probes wait for a paused node",
@@ -47,7 +56,10 @@ const CASES: [Case; 10] = [
             detector = { kind = "misses", misses = 3 }
             faults = [{ kind = "pause", nodes = "n0", at = "9500ms", for = "5s" }]"#,
         // The reply to the probe of 14 s arrives at 14.501 s, which is too late.
-        wrong_opinions: Rows(&["m0 n0 12.500000001 15.002 corrected pause 9.001 0 0 0 3 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 12.500000001 15.002 corrected pause 9.001 0    0       0       3      -",
+        ]),
     },
     Case {
         name: "three probes wait for a paused application",
@@ -61,7 +73,10 @@ const CASES: [Case; 10] = [
             nodes = "n0"
             at = "9500ms"
             for = "5s""#,
-        wrong_opinions: Rows(&["m0 n0 12.500000001 15.002 corrected pause 9.001 0 0 0 3 -"]),
+        wrong_opinions: Rows(&[
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "m0   n0 12.500000001 15.002 corrected pause 9.001 0    0       0       3      -",
+        ]),
     },
     Case {
         name: "a paused peer reads its messages before it handles its timers",
@@ -69,8 +84,9 @@ const CASES: [Case; 10] = [
             topology = { kind = "peers", phase = "aligned" }
             faults = [{ kind = "pause", nodes = "n0", on_resume = "messages", at = "9500ms", for = "5s" }]"#,
         wrong_opinions: Rows(&[
-            "n1 n0 12.501000001 14.501 corrected pause 9 0 0 0 3 -",
-            "n2 n0 12.501000001 14.501 corrected pause 9 0 0 0 3 -",
+            // by of start        end    ending    cause heard lost blocked waiting unsent late
+            "n1   n0 12.501000001 14.501 corrected pause 9     0    0       0       3      -",
+            "n2   n0 12.501000001 14.501 corrected pause 9     0    0       0       3      -",
         ]),
     },
     Case {
@@ -94,8 +110,9 @@ const CASES: [Case; 10] = [
             topology = { kind = "hierarchical", phase = "aligned" }
             faults = [{ kind = "pause", nodes = "n0", at = "9500ms", for = "5s" }]"#,
         wrong_opinions: Rows(&[
-            "c-all-0 n0 12.501000001 14.501 corrected pause 9 0 0 0 3 -",
-            "g0 n0 12.502000001 14.502 corrected relay - 0 0 0 0 -",
+            // by    of start        end    ending    cause heard lost blocked waiting unsent late
+            "c-all-0 n0 12.501000001 14.501 corrected pause 9     0    0       0       3      -",
+            "g0      n0 12.502000001 14.502 corrected relay -     0    0       0       0      -",
         ]),
     },
     Case {

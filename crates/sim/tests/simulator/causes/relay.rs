@@ -12,9 +12,10 @@ const CASES: [Case; 5] = [
             topology = { kind = "hierarchical", phase = "aligned", globals = 2 }
             faults = [{ kind = "degrade", nodes = "n0", loss = 1.0, at = "9500ms", for = "3s" }]"#,
         wrong_opinions: Rows(&[
-            "c-all-0 n0 12.501000001 13.001 corrected loss 9 3 0 0 0 -",
-            "g0 n0 12.502000001 13.002 corrected relay - 0 0 0 0 -",
-            "g1 n0 12.502000001 13.002 corrected relay - 0 0 0 0 -",
+            // by    of start        end    ending    cause heard lost blocked waiting unsent late
+            "c-all-0 n0 12.501000001 13.001 corrected loss  9     3    0       0       0      -",
+            "g0      n0 12.502000001 13.002 corrected relay -     0    0       0       0      -",
+            "g1      n0 12.502000001 13.002 corrected relay -     0    0       0       0      -",
         ]),
     },
     Case {

@@ -11,7 +11,10 @@ const CASES: [Case; 7] = [
         scenario: r#"
             cluster.nodes = 1
             network.latency = { kind = "constant", value = "5s" }"#,
-        wrong_opinions: Rows(&["m0 n0 3.500000001 5 corrected start-up - 0 0 0 0 1.499999999"]),
+        wrong_opinions: Rows(&[
+            // by of start       end ending    cause    heard lost blocked waiting unsent late
+            "m0   n0 3.500000001 5   corrected start-up -     0    0       0       0      1.499999999",
+        ]),
     },
     Case {
         name: "the first heartbeat after a restart is on its way",
@@ -20,7 +23,10 @@ const CASES: [Case; 7] = [
             detector = { kind = "timeout", timeout = "1500ms" }
             network.latency = { kind = "constant", value = "1s" }
             faults = [{ kind = "crash", nodes = "n0", at = "10500ms", for = "1500ms" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.500000001 13 corrected start-up 10 0 0 0 0 0.499999999"]),
+        wrong_opinions: Rows(&[
+            // by of start        end ending    cause    heard lost blocked waiting unsent late
+            "m0   n0 12.500000001 13  corrected start-up 10    0    0       0       0      0.499999999",
+        ]),
     },
     Case {
         name: "no reply ever arrives in time",
@@ -29,7 +35,10 @@ const CASES: [Case; 7] = [
             topology = { kind = "pull", phase = "aligned", probe_timeout = "500ms" }
             detector = { kind = "misses", misses = 3 }
             network.latency = { kind = "constant", value = "1s" }"#,
-        wrong_opinions: Rows(&["m0 n0 2.500000001 30 run-ended start-up - 0 0 0 0 -"]),
+        wrong_opinions: Rows(&[
+            // by of start       end ending    cause    heard lost blocked waiting unsent late
+            "m0   n0 2.500000001 30  run-ended start-up -     0    0       0       0      -",
+        ]),
     },
     Case {
         name: "the first heartbeats of peers are late",
@@ -38,8 +47,9 @@ const CASES: [Case; 7] = [
             topology = { kind = "peers", phase = "aligned" }
             network.latency = { kind = "constant", value = "5s" }"#,
         wrong_opinions: Rows(&[
-            "n1 n0 3.500000001 5 corrected start-up - 0 0 0 0 1.499999999",
-            "n0 n1 3.500000001 5 corrected start-up - 0 0 0 0 1.499999999",
+            // by of start       end ending    cause    heard lost blocked waiting unsent late
+            "n1   n0 3.500000001 5   corrected start-up -     0    0       0       0      1.499999999",
+            "n0   n1 3.500000001 5   corrected start-up -     0    0       0       0      1.499999999",
         ]),
     },
     Case {
