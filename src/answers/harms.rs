@@ -30,11 +30,11 @@ pub(super) fn notable_harms(
             // With elections, two leaders are the split brain.
             Metric::SplitBrain if estimates.value(Metric::TwoLeaders).is_some() => false,
             Metric::SplitBrain => {
+                // The metric has no value in a sample of the nodes, so this asks the runs.
+                let seconds: f64 = records.iter().map(RunRecord::split_brain_s).sum();
                 let count: f64 = records.iter().map(|run| run.outcome.split_brains as f64).sum();
-                total
-                    > LASTING_SPLIT
-                        * count
-                        * estimates.value(Metric::WrongOpinionMean).unwrap_or(0.0)
+                let wrong_opinion_s = estimates.value(Metric::WrongOpinionMean).unwrap_or(0.0);
+                seconds > LASTING_SPLIT * count * wrong_opinion_s
             }
             // The nodes that a monitor watches are then old leaders, which are meant to stay down.
             Metric::RestartDowntime

@@ -135,17 +135,60 @@ fn a_followed_sample_contains_the_only_node_with_a_bad_link() {
     assert_eq!(json_of(scenario, "run - --replications 3")[0]["false_positives"], 3);
 }
 
+const SPLIT: &str = "duration = '40s'\ncluster.nodes = 200
+    topology.kind = 'gossip'
+    detector = { kind = 'timeout', timeout = '10s' }
+    faults = [{ kind = 'partition', isolate = 'n0..n79', at = '10s', for = '20s' }]";
+
+/// What a command prints about [`SPLIT`], without its line breaks.
+fn words_of(command: &str) -> String {
+    let output = hbsim_with_input(SPLIT, &Vec::from_iter(command.split_whitespace()));
+    Vec::from_iter([output.stdout, output.stderr].join(" ").split_whitespace()).join(" ")
+}
+
 #[test]
-fn above_500_nodes_a_table_marks_the_split_brain_as_a_lower_limit() {
-    let scenario = "duration = '40s'\ncluster.nodes = 500\ntopology.kind = 'gossip'
-        detector = { kind = 'timeout', timeout = '10s' }
-        faults = [{ kind = 'partition', isolate = 'n0..n199', at = '10s', for = '20s' }]";
-    for (nodes, is_sample) in [("500", false), ("501", true)] {
-        let sweep =
-            ["sweep", "-", "--nodes", nodes, "--sweep", "timeout=10s,12s", "--format=markdown"];
-        let answer = hbsim_with_input(scenario, &sweep).stdout;
-        assert!(answer.contains("split brain"), "{answer}");
-        assert_eq!(answer.contains("split brain per run, at least"), is_sample, "{answer}");
+fn gossip_follows_a_sample_above_1000_nodes() {
+    for (nodes, is_sample) in [(1000, false), (1001, true)] {
+        let answer = words_of(&format!("sweep - --nodes {nodes} --sweep timeout=10s,12s"));
         assert_eq!(answer.contains("topology.follow=all"), is_sample, "{answer}");
+    }
+}
+
+#[test]
+fn an_answer_says_whether_it_rests_on_a_sample() {
+    let goal = "run - --replications 3 --set expect=[{metric='split_brain_s_per_run',below='1m'}]";
+    let no_majority = "run - --set faults=[] --set loss=0.1 --set timeout=4s";
+    let no_opinions = "--set faults=[] --set timeout=30s";
+    let sweep = "sweep - --sweep timeout=10s,12s";
+
+    // Each row has a command, and words that it only prints with a sample, and only without one.
+    for (command, of_sample, of_all) in [
+        ("run -", "of 200 nodes: single nodes declare", ". Single nodes declare"),
+        ("run -", "down: a split brain.", "per run: a split brain."),
+        (no_majority, "The sample has no false positives", "A majority never agrees"),
+        (
+            &format!("run - {no_opinions}"),
+            "of 200 nodes: the sample has no false positives",
+            "No false positives",
+        ),
+        (goal, "this goal needs topology.follow=all", "All goals are met."),
+        (&format!("{sweep} --format markdown"), "cannot measure a split", "split brain per run"),
+        (&format!("{sweep} --format csv"), "followed_nodes", "split_brain_s_per_run"),
+        (&format!("why - {no_opinions}"), "only knows the", "error: run 0 has no wrong opinions"),
+        (
+            &format!("why - {no_opinions} --first false-positive"),
+            "the sample of run 0 has no false positives",
+            "error: run 0 has no false positives",
+        ),
+        (
+            &format!("why - {no_opinions} --wrong-opinion 1"),
+            "only knows the",
+            "error: run 0 has no wrong opinions",
+        ),
+    ] {
+        for (follow, right, wrong) in [("sample", of_sample, of_all), ("all", of_all, of_sample)] {
+            let answer = words_of(&format!("{command} --set follow={follow}"));
+            assert!(answer.contains(right) && !answer.contains(wrong), "{command}: {answer}");
+        }
     }
 }

@@ -44,10 +44,6 @@ impl Column {
         {
             return format!("{label}, of {}", format_number(crashes));
         }
-        // A sample of the nodes can miss a part of it.
-        if self.metric == Metric::SplitBrain && table.has_any(Metric::FollowedNodes) {
-            return label + ", at least";
-        }
         if self.metric.is_total() { label + " in all runs" } else { label }
     }
 
@@ -142,7 +138,7 @@ pub(super) fn usual_columns(table: &ResultTable) -> Vec<Column> {
         columns.push(Column::plain(Metric::Undetected));
     }
     for harm in HARMS {
-        if table.simulated().any(|one| one.harms.contains(&harm)) {
+        if table.simulated().any(|one| one.harms.contains(&harm) && one.has(harm)) {
             columns.push(Column::plain(harm));
         }
     }
