@@ -1,7 +1,8 @@
 //! What the user asks of `tune`, and the steps that answer it.
 //!
 //! [`Question::new`] checks the goals and the options without simulating anything.
-//! [`Question::answer`] then reviews some settings, and counts their false positives.
+//! [`Question::answer`] then reviews some settings, and counts their false positives. That count
+//! rests on few runs, so it is only reported, and never changes the advice.
 
 use hbsim_base::config::{Assignment, Document};
 use hbsim_base::error::Error;
@@ -62,7 +63,7 @@ impl Question {
         command_of_sweep: impl FnOnce(FollowUpSweep) -> String,
     ) -> Result<Advice, Error> {
         let Question { settings, goals, without_examples } = self;
-        let mut tuning = tune(&mut Reviewer::new(settings, goals, steps))?;
+        let tuning = tune(&mut Reviewer::new(settings, goals, steps))?;
 
         let mut count_of = |setting: &Setting| {
             let changes = [&setting.assignments[..], without_examples].concat();
@@ -71,13 +72,8 @@ impl Question {
         let mut count = count_of(&tuning.current.setting)?;
         let mut count_before = None;
         if let Conclusion::Change(review) = &tuning.conclusion {
-            let count_after = count_of(&review.setting)?;
-            if count.false_positives.value == 0.0 && count_after.false_positives.value > 0.0 {
-                tuning.conclusion = Conclusion::Harmful(review.clone(), count_after);
-            } else {
-                count_before = Some(count);
-                count = count_after;
-            }
+            count_before = Some(count);
+            count = count_of(&review.setting)?;
         }
 
         let chosen = &tuning.recommendation().unwrap_or(&tuning.current).setting;

@@ -10,7 +10,6 @@ use hbsim_base::error::Error;
 use hbsim_base::units::Span;
 
 use super::choice::{self, Candidates};
-use super::count::Count;
 use super::evidence;
 use super::goals::{LOG_FACTOR, Margin};
 use super::review::{Breakdown, Review, Reviewer, Steps};
@@ -44,8 +43,6 @@ pub(crate) enum Conclusion {
     Change(Review),
     /// This setting meets the goals, but a rule warns against it.
     Risky(Review),
-    /// This setting meets the goals, but has these false positives, while the current one has none.
-    Harmful(Review, Count),
     /// The current setting misses a goal, and there is no timeout that could be changed.
     NothingToSet,
     /// No step meets the goals. These come nearest to the one for detection and for survival.
@@ -69,9 +66,7 @@ impl Tuning {
         let named = match &self.conclusion {
             Conclusion::Stay { more_tolerant } => vec![("tolerant", more_tolerant.as_ref())],
             Conclusion::Change(review) => vec![("advised", Some(review))],
-            Conclusion::Risky(review) | Conclusion::Harmful(review, _) => {
-                vec![("risky", Some(review))]
-            }
+            Conclusion::Risky(review) => vec![("risky", Some(review))],
             Conclusion::OutOfReach { quick, tolerant } => {
                 vec![("quick", quick.as_ref()), ("tolerant", tolerant.as_ref())]
             }

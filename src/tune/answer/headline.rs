@@ -35,13 +35,6 @@ pub(super) fn headline(advice: &Advice) -> String {
             changes_text(current, review),
             review.setting.warnings().join(", and ")
         )],
-        Conclusion::Harmful(review, count) => vec![format!(
-            "hbsim has found no advisable setting to {goals}. That is possible with {}, but it \
-             causes {} in {}, while your settings cause none.",
-            changes_text(current, review),
-            counted(count.false_positives.value, "false positive"),
-            short_duration(count.simulated_s)
-        )],
         Conclusion::NothingToSet => vec![format!(
             "Your settings are not shown to {goals}. hbsim knows no timeout that you could set \
              here, so it only reviews them."
@@ -58,11 +51,8 @@ pub(super) fn headline(advice: &Advice) -> String {
     let is_met = advice.tuning.recommendation().is_some();
     if is_met && let Some(own) = own_false_positives(advice) {
         sentences.insert(0, own);
-        if advice.count_before.is_some() {
-            let new = counted(advice.count.false_positives.value, "false positive");
-            sentences.push(format!("In the same time, the new settings had {new}."));
-        }
     }
+    sentences.extend(new_false_positives(advice));
 
     let is_changed = matches!(conclusion, Conclusion::Change(_));
     let yours = if is_changed { "Your present settings" } else { "Your settings" };
@@ -302,16 +292,37 @@ fn limits_of_promise(advice: &Advice, review: &Review) -> Vec<String> {
     sentences
 }
 
-fn own_false_positives(Advice { count, count_before, .. }: &Advice) -> Option<String> {
-    let Count { false_positives, simulated_s, .. } = count_before.as_ref().unwrap_or(count);
-    if false_positives.value == 0.0 {
-        return None;
+fn own_false_positives(advice: &Advice) -> Option<String> {
+    let own = advice.count_before.as_ref().unwrap_or(&advice.count);
+    (own.false_positives.value > 0.0).then(|| count_sentence(advice, "your", own) + ".")
+}
+
+/// The false positives of the advised setting, unless neither it nor the user's has any.
+fn new_false_positives(advice: &Advice) -> Option<String> {
+    let own = advice.count_before.as_ref()?;
+    let new = &advice.count;
+    if own.false_positives.value > 0.0 {
+        Some(format!("In the same time, the new settings had {}.", count_text(advice, new)))
+    } else if new.false_positives.value > 0.0 {
+        Some(count_sentence(advice, "the new", new) + ", and yours had none.")
+    } else {
+        None
     }
-    Some(format!(
-        "In {} with all faults of the scenario, your settings had {}.",
-        short_duration(*simulated_s),
-        counted(false_positives.value, "false positive")
-    ))
+}
+
+fn count_sentence(advice: &Advice, which: &str, count: &Count) -> String {
+    format!(
+        "In {} with all faults of the scenario, {which} settings had {}",
+        short_duration(count.simulated_s),
+        count_text(advice, count)
+    )
+}
+
+/// `3 false positives`
+fn count_text(advice: &Advice, count: &Count) -> String {
+    let text = counted(count.false_positives.value, "false positive");
+    let is_sample = advice.scenario.topology_properties().speed.follows_sample;
+    if is_sample { text + " (estimated from a sample of the nodes)" } else { text }
 }
 
 pub(super) fn breakdown_text(advice: &Advice, breakdown: Breakdown) -> String {

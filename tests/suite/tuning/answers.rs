@@ -254,14 +254,28 @@ fn the_series_begins_at_the_values_of_the_user() {
     }
 }
 
+const WITH_PAUSES: &str = "cluster.nodes = 5\ntopology.kind = 'centralized'
+    detector = { kind = 'timeout', timeout = '20s' }
+    faults = [{ kind = 'pause', nodes = 'n0', every = '2m', for = '8s' }]";
+
 #[test]
-fn nothing_is_pasted_that_has_false_positives_where_the_user_has_none() {
-    let scenario = "cluster.nodes = 5\ntopology.kind = 'centralized'
-        detector = { kind = 'timeout', timeout = '20s' }
-        faults = [{ kind = 'pause', nodes = 'n0', every = '2m', for = '8s' }]";
-    assert_answer(scenario, "tune - --detect 6s", 1, "while your settings cause none.");
+fn false_positives_are_named_but_never_change_the_advice() {
+    let both_counts = "the new settings had 4 false positives, and yours had none.";
+    assert_answer(WITH_PAUSES, "tune - --detect 6s", 0, both_counts);
     let own_count = "your settings had 4 false positives. Your settings meet the goal";
-    assert_answer(scenario, "tune - --detect 10s --set timeout=5s", 0, own_count);
+    assert_answer(WITH_PAUSES, "tune - --detect 10s --set timeout=5s", 0, own_count);
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_count_from_a_sample_says_that_it_is_an_estimate() {
+    let command = "tune - --detect 12s --nodes 50 --set topology=gossip --set follow=sample";
+    assert_answer(
+        WITH_PAUSES,
+        command,
+        0,
+        "false positives (estimated from a sample of the nodes)",
+    );
 }
 
 #[test]
