@@ -4,7 +4,7 @@
 //! Its upper limit is then given once, below the table.
 
 use hbsim_base::statistics::{self, Estimate, Interval};
-use hbsim_base::units::round_with;
+use hbsim_base::units::{format_number, round_with};
 use hbsim_sim::results::{Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::{Scenario, worst_burst};
 
@@ -69,6 +69,11 @@ pub(super) fn with_interval(estimate: Estimate, format: impl Fn(f64) -> String) 
         ends = ends.map(|end| end.replace(unit, ""));
     }
     format!("{value} ({})", ends.join("–"))
+}
+
+/// The upper limit of a count of zero. It is rounded up, so that "fewer than" stays true.
+pub(super) fn limit_text(limit: f64) -> String {
+    format_number(round_with(limit, 2, f64::ceil))
 }
 
 /// Rounds the ends of a wide interval to two digits, because a third would be noise. For

@@ -462,3 +462,16 @@ fn a_comparison_does_not_count_the_crash_of_a_node_that_is_marked_down_as_missed
     let answer = hbsim_in(&folder, &format!("compare b.toml p.toml {crashes}")).stdout;
     assert!(!answer.contains("% of the crashes"), "{answer}");
 }
+
+#[test]
+fn a_single_incident_is_never_given_per_day() {
+    let once = "run b.toml --set=faults=[{kind='partition',isolate='n0',at='1m',for='10s'}]";
+    let rows = [
+        (once, "false positives 1 in 120 s", "a day"),
+        (&format!("{once} --set=topology=gossip"), "in 120 s, by single observers", "a day"),
+        (&format!("{once} --set=timeout=20s"), "0 in 20 min, or fewer than 0.3 per run", "a day"),
+        (&format!("{once} --show=false_positives_per_day"), "720", ""),
+        (&format!("{once} --set=faults.0.every=1m"), "in 120 s, or 720 a day", ""),
+    ];
+    check("single-incident", &rows);
+}
