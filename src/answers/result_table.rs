@@ -70,6 +70,8 @@ pub(crate) struct ResultRow {
     // From the summary of its runs.
     /// Zero if its messages are too large to be sent.
     runs: u32,
+    /// The share of the measured time in which its nodes were up.
+    share_up: f64,
     rare_faults: Vec<RareFault>,
     /// The first thing that went wrong in its runs, such as overload.
     finding: Option<Finding>,
@@ -120,6 +122,7 @@ impl ResultRow {
             runs: summary.replications,
             measured: summary.measured,
             has_single_incident: scenario.has_single_incident(),
+            share_up: summary.share_up,
             rare_faults: summary.rare_faults.clone(),
             finding: summary.findings.first().copied(),
             harms: summary.harms.clone(),

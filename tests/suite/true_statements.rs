@@ -475,3 +475,26 @@ fn a_single_incident_is_never_given_per_day() {
     ];
     check("single-incident", &rows);
 }
+
+#[test]
+fn an_answer_names_what_lowers_its_counts() {
+    let two_crash = "--set=faults=[{kind='crash',nodes='n0..n1',at='1m'}]";
+    let sweep = "sweep b.toml --sweep=timeout=2s,3s";
+    let rows = [
+        ("run b.toml --set=warmup=30s", "10 runs of 120 s, including a warm-up of 30 s, with", ""),
+        ("run b.toml", "10 runs of 120 s with", "warm-up"),
+        (&format!("{sweep} --set=loss=0.2 {two_crash}"), "up for as little as 80 % of the", ""),
+        (
+            &format!("compare b.toml --topologies=centralized,pull --set=loss=0.2 {two_crash}"),
+            "up for as little as 80 % of the",
+            "",
+        ),
+        (&format!("{sweep} {two_crash}"), "0 means fewer than", "as little as"),
+        (
+            &format!("{sweep} --set=loss=0.2 {two_crash} --set=faults.0.at=100s"),
+            "packet loss",
+            "as little as",
+        ),
+    ];
+    check("lower-counts", &rows);
+}
