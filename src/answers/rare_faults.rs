@@ -8,7 +8,7 @@ use hbsim_base::units::{Span, round_with};
 use hbsim_sim::model::FaultConfig;
 use hbsim_sim::scenario::Scenario;
 
-use super::setup::list_text;
+use super::setup::faults_text;
 
 /// If a fault is expected this often, it fails to occur with a chance of 5 %, which is also the
 /// chance that a 95 % confidence interval is wrong.
@@ -81,7 +81,7 @@ pub(super) fn too_short_sentence<'a>(
     };
     Some(format!(
         "The runs are too short for {} to occur a few times; {remedy}.",
-        list_text(&names)
+        faults_text(&names)
     ))
 }
 

@@ -498,3 +498,32 @@ fn an_answer_names_what_lowers_its_counts() {
     ];
     check("lower-counts", &rows);
 }
+
+#[test]
+fn notes_state_their_facts_briefly() {
+    let split = "--set=faults=[{kind='partition',groups=['n0..n2','n3..n4'],at='1m',for='20s'}]";
+    let rare = ["{kind='pause',nodes='n0',mtbf='9d',for='9s'}"; 5].join(",");
+    let rows = [
+        (
+            &format!("compare b.toml --topologies=centralized,gossip {split}")[..],
+            "With centralized, the partition in faults.0 has the monitor on the side of",
+            "--all says",
+        ),
+        (
+            &format!("sweep b.toml --set=topology=gossip --sweep=timeout=8s,9s {split}"),
+            "During a split, the majority adds up both sides",
+            "A wrong opinion is",
+        ),
+        (
+            &format!("sweep b.toml --set=topology=gossip --sweep=timeout=30s,40s {split}"),
+            "A wrong opinion is",
+            "During a split",
+        ),
+        (
+            &format!("run b.toml --set=faults=[{rare}]"),
+            "faults.2 and 2 other faults to",
+            "faults.3 ",
+        ),
+    ];
+    check("notes", &rows);
+}

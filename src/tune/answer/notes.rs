@@ -7,7 +7,7 @@ use super::Advice;
 use super::figure::Figure;
 use super::table::{lacks_samples, shown_figures};
 use crate::answers::rare_faults::RareFault;
-use crate::answers::setup::list_text;
+use crate::answers::setup::faults_text;
 use crate::tune::count::Count;
 use crate::tune::evidence::recorded_detection;
 use crate::tune::node_fault::NodeFault;
@@ -144,7 +144,7 @@ pub(super) fn basis_of_count(advice: &Advice) -> String {
 
     let rare = RareFault::all_in(&advice.scenario, runs);
     if !rare.is_empty() {
-        let names = list_text(&Vec::from_iter(rare.iter().map(|fault| &fault.name)));
+        let names = faults_text(&Vec::from_iter(rare.iter().map(|fault| &fault.name)));
         text += &format!(". The simulated time is too short to contain {names}");
     }
     text + "."
