@@ -36,6 +36,7 @@ pub(super) use charts::form_grid;
 pub(crate) use columns::Shown;
 use columns::{Column, USUAL_METRICS, add_to_csv, usual_columns};
 pub(super) use keys::{Key, Timing};
+use notes::NOTED_METRICS;
 use sentences::{goals_sentence, setup_sentence};
 pub(super) use tables::main_table;
 
@@ -146,14 +147,15 @@ impl ResultRow {
         }
     }
 
-    /// Saves memory: a row beyond the end of the table only needs the metrics that charts draw. Any
-    /// other metric then seems to have no value in that row.
+    /// Saves memory: a row beyond the end of the table only needs the metrics that charts draw and
+    /// notes read. Any other metric then seems to have no value in that row.
     pub(crate) fn keep_what_is_shown(&mut self, row: usize, chosen: &[Shown]) {
         if row >= MAX_ROWS {
             let of_goals = Vec::from_iter(self.goals.iter().map(|goal| goal.metric));
-            let drawn = [&USUAL_METRICS, &HARMS[..], &of_goals, &self.world.also_show];
+            let needed =
+                [&USUAL_METRICS, &HARMS[..], &NOTED_METRICS, &of_goals, &self.world.also_show];
             self.estimates.retain(|(metric, _)| {
-                drawn.iter().any(|list| list.contains(metric))
+                needed.iter().any(|list| list.contains(metric))
                     || chosen.contains(&Shown::Metric(*metric))
             });
             self.estimates.shrink_to_fit();

@@ -527,3 +527,26 @@ fn notes_state_their_facts_briefly() {
     ];
     check("notes", &rows);
 }
+
+#[test]
+fn the_ends_of_an_interval_and_the_notes_of_a_long_table_are_complete() {
+    let rows = [
+        (
+            "run b.toml --set=faults=[{kind='crash',nodes='n1',at='20s'}] --format=csv --all-columns",
+            "detection_s_p99_low,detection_s_p99_high",
+            "",
+        ),
+        // Every node is silent for 3 s at the start.
+        (
+            "sweep b.toml --set=latency=4s --set=duration=20s --replications=1 --sweep=seed=1..210",
+            "In each setting, false positives before the first heartbeat",
+            "In 200 settings",
+        ),
+        (
+            "tune haproxy --nodes=2 --set=downinter=500ms",
+            "downinter is not simulated",
+            "Your settings are the defaults",
+        ),
+    ];
+    check("complete", &rows);
+}

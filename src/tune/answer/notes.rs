@@ -38,7 +38,9 @@ fn legend(advice: &Advice) -> Vec<String> {
             "A lost monitor evicts healthy nodes in the given share of the trials.".to_owned(),
         );
     }
-    if tuning.defaults.as_ref().is_some_and(|defaults| defaults.setting.is_current()) {
+    let has_ignored_change = scenario.notes_on_ignored_settings(|_| true).next().is_some();
+    let are_defaults = tuning.defaults.as_ref().is_some_and(|review| review.setting.is_current());
+    if are_defaults && !has_ignored_change {
         sentences.push("Your settings are the defaults.".to_owned());
     }
     sentences

@@ -55,8 +55,10 @@ fn all_commands_have_the_core_columns_after_the_swept_keys_and_then_what_their_t
             assert_eq!(main.column(name), all.column(name), "{command}: {name}");
         }
         for name in all.columns.iter().filter(|name| !main.columns.contains(name)) {
+            // The upper end of an interval can be open, but it comes with the lower one.
+            let with_values = name.replace("_high", "_low");
             assert!(
-                !name.contains('.') && !all.column(name).concat().is_empty(),
+                !name.contains('.') && !all.column(&with_values).concat().is_empty(),
                 "{command}: {name}"
             );
         }
