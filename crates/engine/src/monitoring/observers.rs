@@ -86,14 +86,7 @@ impl<D: Detector> Observers<D> {
         let cluster = facts.node_order.cluster();
         let verdict = &policy.verdict;
         let queue_count = if verdict.limit.is_some() { cluster.nodes() } else { 0 };
-        let mut consequences = Consequences::new(&facts, properties, score_options);
-        if properties.has_tables() {
-            let first_deadline = policy.detector.deadline(&policy.detector.start(Time::ZERO));
-            // A detector may have no deadline before its first heartbeat.
-            if first_deadline < Time::AFTER_ANY_RUN {
-                consequences.scorer.causes.set_timeout(first_deadline.since_start());
-            }
-        }
+        let consequences = Consequences::new(&facts, properties, score_options);
 
         Observers {
             policy: policy.clone(),

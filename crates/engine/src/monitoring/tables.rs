@@ -234,9 +234,12 @@ impl<D: Detector> Tables<D> {
         let wants_silences = observers.wants_silences();
         let table = &mut self.by_observer[observer];
         let mut overdue = EntrySet::with_words(table.trusted.words().len());
+        let mut waited = Span::LONGEST;
         let next_deadline =
             self.deadlines.find_overdue(observers, observer, now, afterwards, |words, silence| {
                 overdue.insert_words(words);
+                // A detector that predicts arrivals can set a deadline before the last one.
+                waited = waited.min(silence.deadline.max(silence.since) - silence.since);
                 table.never_heard.note_silence(words, silence);
                 if wants_silences {
                     for entry in SetBits::of(words) {
@@ -269,6 +272,7 @@ impl<D: Detector> Tables<D> {
         if let Some(guard_ends) = guarded_until {
             table.next_check = table.next_check.min(guard_ends);
         } else if !overdue.is_empty() {
+            observers.consequences.scorer.causes.waited_in_vain(waited);
             self.suspect_all(observers, observer, &overdue, now);
         }
     }

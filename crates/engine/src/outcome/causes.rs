@@ -59,10 +59,10 @@ impl Causes {
         }
     }
 
-    /// Says how long the detector waits at first. A fault that covers less than half of that time
-    /// is not the main reason for a silence.
-    pub(crate) fn set_timeout(&mut self, timeout: Span) {
-        self.shortest_fault = timeout.fraction(0.5);
+    /// In gossip, an observer has waited this long for a heartbeat, and gives up. A fault that covers
+    /// less than half of that time is not the main reason for the silence.
+    pub(crate) fn waited_in_vain(&mut self, waited: Span) {
+        self.shortest_fault = waited.fraction(0.5);
     }
 
     pub(super) fn condition_changed(&mut self, change: Change, now: Time) {

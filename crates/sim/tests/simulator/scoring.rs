@@ -97,6 +97,17 @@ fn gossip_blames_the_backoff_of_tcp_on_its_partition() {
     assert_metric(scenario, &[], "false_positives_partition", 1.0);
 }
 
+#[test]
+fn gossip_measures_a_fault_against_the_timeout_that_its_detector_has_learned() {
+    let scenario = "cluster.nodes = 10
+        topology.kind = 'gossip'
+        detector = { kind = 'phi', first_estimate = '30s', window = 20 }
+        faults = [{ kind = 'pause', nodes = 'n1', at = '70s', for = '15s' }]";
+    assert_metric(scenario, &[], "false_positives_pause", 1.0);
+    let partition = "faults.0={kind='partition',isolate='n1',at='70s',for='15s'}";
+    assert_metric(scenario, &[partition], "false_positives_partition", 1.0);
+}
+
 /// No heartbeat follows the one before by more than a second.
 #[test]
 fn gossip_takes_the_first_heartbeat_after_each_quick_restart_for_news() {
