@@ -550,3 +550,17 @@ fn the_ends_of_an_interval_and_the_notes_of_a_long_table_are_complete() {
     ];
     check("complete", &rows);
 }
+
+#[test]
+fn the_limit_of_a_zero_allows_for_a_late_report_that_evicts_a_region() {
+    let run = "run b.toml --nodes=100 --set=topology=hierarchical --set=groups=2 \
+        --set=silent_region=dead --set=timeout=9s";
+    let allowance = "a silent region can affect 50 nodes at once";
+    let unbounded = "--set=latency={kind='log-normal',median='100ms',p99='600ms'}";
+    let rows = [
+        (&format!("{run} {unbounded}")[..], allowance, ""),
+        (&format!("{run} --set=latency={{kind='uniform',min='1ms',max='2010ms'}}"), allowance, ""),
+        (&format!("{run} --set=latency=100ms"), "No false positives", allowance),
+    ];
+    check("late-report", &rows);
+}

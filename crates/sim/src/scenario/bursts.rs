@@ -11,7 +11,7 @@
 use hbsim_base::units::Span;
 use hbsim_engine::faults::{FaultConfig, FaultTiming, Incidents};
 use hbsim_engine::metrics::PossibleBursts;
-use hbsim_engine::protocol::{Authority, NodeRole};
+use hbsim_engine::protocol::{Authority, Latency, NodeRole};
 use hbsim_engine::topologies::{DetectionModel, TopologyConfig};
 
 use super::{OtherTimeout, Scenario};
@@ -93,14 +93,20 @@ pub fn worst_burst(scenario: &Scenario) -> Option<(String, u32)> {
 }
 
 /// With `silent_region = "dead"`: the size of the largest region, and how long it may be silent.
-/// On a perfect network, only faults silence a region, and [`evictions`] has those.
+/// `None` if every report arrives in time. Then only faults silence a region, and [`evictions`] has
+/// those.
 fn region_that_one_verdict_evicts(scenario: &Scenario) -> Option<(u32, Span)> {
     let TopologyConfig::Hierarchical(hierarchy) = &scenario.topology else { return None };
-    let is_degraded = scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::Degrade(_)));
-    if !scenario.network.can_lose_messages() && !is_degraded {
+    let DetectionModel::Reports { interval, .. } = scenario.topology_model().detection else {
         return None;
-    }
-    Some((largest_region(scenario), hierarchy.region_timeout()?))
+    };
+    let timeout = hierarchy.region_timeout()?;
+
+    let is_degraded = scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::Degrade(_)));
+    let can_be_lost = scenario.network.can_lose_messages() || is_degraded;
+    let latencies = scenario.network.deliveries().map(|link| link.latency.quantile(1.0));
+    let can_be_late = interval.seconds() + latencies.fold(0.0, f64::max) >= timeout.seconds();
+    (can_be_lost || can_be_late).then(|| (largest_region(scenario), timeout))
 }
 
 fn largest_region(scenario: &Scenario) -> u32 {
