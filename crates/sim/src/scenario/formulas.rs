@@ -109,9 +109,9 @@ fn evaluate(value: &Value, document: &Document) -> Result<FormulaValue, FormulaE
         };
         if document.at(key).is_none() {
             return Err(error(
-                format!("the scenario does not state `{}`", printable(key)),
-                "set that key; a formula can use interval, timeout, nodes, and paths such as \
-                 topology.probe_timeout",
+                format!("the scenario has no value at the path `{}`", printable(key)),
+                "set that key, and write its whole path, such as topology.fanout; interval, timeout \
+                 and nodes need no path",
             ));
         }
         if keys_with_formulas(document).iter().any(|unresolved| unresolved == key) {
@@ -192,7 +192,8 @@ mod tests {
     #[test]
     fn a_formula_without_a_result_is_an_error() {
         for (change, words) in [
-            ("detector.timeout=3*intervl", "does not state `intervl`"),
+            ("detector.timeout=3*intervl", "no value at the path `intervl`"),
+            ("detector.timeout=3*kind", "write its whole path"),
             ("detector.timeout=3*interval+500", "write durations with a unit"),
             ("detector.timeout=3 intervals", "write a formula such as"),
             ("detector.timeout=3*4", "is not a duration"),
