@@ -8,7 +8,7 @@ use crate::protocol::{Cluster, FaultEffect, NodeId};
 /// The nodes that such faults hit.
 #[derive(Default)]
 pub(super) struct EndlessFaults {
-    /// These are paused or cut off.
+    /// These have crashed, or are paused or cut off.
     silenced: BTreeSet<NodeId>,
     /// The links of these are slow, or lose some messages.
     degraded: BTreeSet<NodeId>,
@@ -18,9 +18,10 @@ impl EndlessFaults {
     pub(super) fn add(&mut self, effect: &FaultEffect, target: Option<NodeId>) {
         let nodes = match effect {
             FaultEffect::Degradation(links) if links.loss < 1.0 => &mut self.degraded,
-            FaultEffect::Degradation(_) | FaultEffect::Pause(_) | FaultEffect::Partition(_) => {
-                &mut self.silenced
-            }
+            FaultEffect::Degradation(_)
+            | FaultEffect::Pause(_)
+            | FaultEffect::Partition(_)
+            | FaultEffect::Crash { .. } => &mut self.silenced,
             _ => return,
         };
         nodes.extend(target);

@@ -60,6 +60,8 @@ fn a_node_is_only_stuck_down_if_an_endless_fault_can_be_the_reason() {
         ("kind='partition',isolate='n1'", 0.0),
         ("kind='partition',isolate='n0'", 1.0),
         ("kind='pause',nodes='m0'", 1.0),
+        ("kind='crash',nodes='m0'", 1.0),
+        ("kind='crash',nodes='n1'", 0.0),
     ] {
         assert_metric(
             scenario,
