@@ -162,6 +162,23 @@ fn a_pipe_gets_the_answer_so_far_with_the_option_that_repeats_it() {
 }
 
 #[test]
+fn the_answer_so_far_refuses_an_exercise_that_was_made_easier() {
+    let folder = TestFolder::new("exercise-so-far");
+    let mut command = folder.command(
+        "run 1-packet-loss 2-gc-pauses --set loss=0 --replications 100000 --threads 1 --out out",
+    );
+    let child = command.stdout(Stdio::piped()).spawn().expect("hbsim can be started");
+    while folder.runs("out.journal") < super::RUNS {
+        sleep(Duration::from_millis(1));
+    }
+    send_signal("INT", &child);
+
+    let output = wait(child);
+    assert_eq!(output.code, Some(130), "{}", output.stderr);
+    assert!(output.stdout.contains("does not solve the exercise"), "{}", output.stdout);
+}
+
+#[test]
 fn under_nohup_a_sweep_goes_on_after_a_hangup() {
     let folder = TestFolder::new("nohup");
     let mut nohup = Command::new("nohup");
