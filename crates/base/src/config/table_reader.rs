@@ -337,6 +337,7 @@ impl<'a> TableReader<'a> {
     /// The position of the value of `key`.
     pub fn position<'k>(&'k self, key: &'k str) -> ValuePosition<'k> {
         ValuePosition {
+            is_item: false,
             table_path: &self.path,
             key,
             bounds: UNBOUNDED,
@@ -438,6 +439,8 @@ pub struct ValuePosition<'a> {
     table_path: &'a str,
     key: &'a str,
     pub(super) bounds: Bounds,
+    /// Whether the value is an item of the key's list.
+    is_item: bool,
     diagnostics: &'a Diagnostics,
 }
 
@@ -453,8 +456,8 @@ impl<'a> ValuePosition<'a> {
     }
 
     /// The position for the items of a list, whose bounds only limit its length.
-    pub(super) fn without_bounds(&self) -> Self {
-        ValuePosition { bounds: UNBOUNDED, ..*self }
+    pub(super) fn of_items(&self) -> Self {
+        ValuePosition { bounds: UNBOUNDED, is_item: true, ..*self }
     }
 
     /// Reads a value of this type, and checks the bounds.
@@ -522,7 +525,8 @@ impl<'a> ValuePosition<'a> {
     /// This part is not generic, so it is compiled only once.
     fn report_mismatch(&self, value: &Value, expected: ValueType) {
         let expected = expected.with_bounds(self.bounds);
-        let help = expected.correction(self.key, &value.kind);
+        let assignment = if self.is_item { String::new() } else { format!("{} = ", self.key) };
+        let help = expected.correction(&assignment, &value.kind);
         let reason = format!("expected {expected}, found {}", value.kind.describe());
         self.diagnostics.add(&value.origin, reason, help);
     }

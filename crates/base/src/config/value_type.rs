@@ -108,32 +108,33 @@ impl ValueType {
         }
     }
 
-    /// What to write instead of `found` as the value of `key`, if it is clear what was meant.
-    pub(super) fn correction(&self, key: &str, found: &ValueKind) -> Option<String> {
+    /// What to write instead of `found`, if it is clear what was meant. `prefix` stands before each
+    /// value, as in `timeout = `.
+    pub(super) fn correction(&self, prefix: &str, found: &ValueKind) -> Option<String> {
         Some(match (self, found) {
             (ValueType::Duration(_), ValueKind::Integer(Some(number @ 1..))) => {
-                format!("write {key} = \"{number}s\" or {key} = \"{number}ms\"")
+                format!("write {prefix}\"{number}s\" or {prefix}\"{number}ms\"")
             }
             (ValueType::Rate, ValueKind::Integer(Some(number @ 1..))) => {
-                format!("write {key} = \"{number}/s\" or {key} = \"{number}/m\"")
+                format!("write {prefix}\"{number}/s\" or {prefix}\"{number}/m\"")
             }
             (ValueType::Number(bounds), ValueKind::Integer(Some(percent @ 2..=100)))
                 if is_share(*bounds) =>
             {
-                format!("write {key} = {} for {percent} %", *percent as f64 / 100.0)
+                format!("write {prefix}{} for {percent} %", *percent as f64 / 100.0)
             }
             (ValueType::Number(bounds), ValueKind::Float(percent @ 2.0..=100.0))
                 if is_share(*bounds) =>
             {
-                format!("write {key} = {} for {percent} %", percent / 100.0)
+                format!("write {prefix}{} for {percent} %", percent / 100.0)
             }
             // A number in quotes, perhaps with a unit: `"3"`, `"50ppm"` or `"2x"`.
             (ValueType::Number(bounds), _) => {
                 let number = ["", "ppm", "x"].iter().find_map(|unit| found.number_with_unit(unit));
-                format!("write {key} = {}", number.filter(|number| bounds.contains(number))?)
+                format!("write {prefix}{}", number.filter(|number| bounds.contains(number))?)
             }
             (ValueType::Boolean, _) => {
-                format!("write {key} = true or {key} = false, without quotes")
+                format!("write {prefix}true or {prefix}false, without quotes")
             }
             _ => return None,
         })

@@ -192,7 +192,7 @@ impl<C, T: FromValue<C>> FromValue<C> for Vec<T> {
             ValueKind::List(items) => {
                 // All items are read before the result is collected, so that every error is
                 // reported.
-                let of_items = &position.without_bounds();
+                let of_items = &position.of_items();
                 let values: Vec<_> =
                     items.iter().map(|item| T::from_value(item, of_items, context)).collect();
                 values.into_iter().collect()
