@@ -524,6 +524,7 @@ fn notes_state_their_facts_briefly() {
             "faults.2 and 2 other faults to",
             "faults.3 ",
         ),
+        ("run measured-network --all --replications=1", "values = \"177 values\"", ""),
     ];
     check("notes", &rows);
 }
