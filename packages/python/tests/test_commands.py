@@ -3,6 +3,7 @@
 import pickle
 import shlex
 import tomllib
+import sys
 from collections.abc import Callable
 from datetime import timedelta
 from pathlib import Path
@@ -192,6 +193,13 @@ def test_why_and_systems() -> None:
 def test_errors_say_what_is_wrong(function: Callable[[], object], error: type[Exception], words: str) -> None:
     with pytest.raises(error, match=words):
         function()
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows reports a long command line as a missing file")
+def test_changes_that_do_not_fit_on_a_command_line_are_explained() -> None:
+    latency = {"kind": "empirical", "values": ["10.5ms"] * 200_000}
+    with pytest.raises(hbsim.Error, match="into the scenario itself"):
+        hbsim.run("first", {"network.latency": latency})
 
 
 def test_a_warning_names_the_line_of_the_user() -> None:

@@ -1,5 +1,6 @@
 """Runs the program `hbsim`, which is a part of this package."""
 
+import errno
 import functools
 import importlib.metadata
 import json
@@ -13,7 +14,7 @@ import traceback
 import warnings
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import NoReturn
+from typing import IO, NoReturn
 
 from tqdm import tqdm
 
@@ -71,17 +72,7 @@ def call(arguments: Sequence[str], *, stdin: str = "", show_progress: bool = Tru
     with tempfile.TemporaryFile() as input_file, tempfile.TemporaryFile() as output_file:
         input_file.write(stdin.encode())
         input_file.seek(0)
-        with subprocess.Popen(
-            [program(), *arguments],
-            stdin=input_file,
-            stdout=output_file,
-            stderr=subprocess.PIPE,
-            encoding="utf-8",
-            # A protocol of the user can print anything.
-            errors="replace",
-            # Jupyter asks all programs for colours, but this output is read and not shown.
-            env=os.environ | {"HBSIM_PROGRESS_LINES": "1", "NO_COLOR": "1"},
-        ) as process:
+        with start(arguments, input_file, output_file) as process:
             try:
                 error = follow(process.stderr or [], show_progress)
             except BaseException:
@@ -94,6 +85,26 @@ def call(arguments: Sequence[str], *, stdin: str = "", show_progress: bool = Tru
             sys.stderr.write(f"{ERROR}{error}\n")
         output_file.seek(0)
         return Output(output_file.read().decode(), missed_goal=process.returncode == MISSED_GOAL)
+
+
+def start(arguments: Sequence[str], input_file: IO[bytes], output_file: IO[bytes]) -> "subprocess.Popen[str]":
+    """Starts the program, with a pipe for its standard error."""
+    try:
+        return subprocess.Popen(
+            [program(), *arguments],
+            stdin=input_file,
+            stdout=output_file,
+            stderr=subprocess.PIPE,
+            encoding="utf-8",
+            # A protocol of the user can print anything.
+            errors="replace",
+            # Jupyter asks all programs for colours, but this output is read and not shown.
+            env=os.environ | {"HBSIM_PROGRESS_LINES": "1", "NO_COLOR": "1"},
+        )
+    except OSError as error:
+        if error.errno != errno.E2BIG:
+            raise
+        raise Error("the changes are too long for a command line: put long lists into the scenario itself") from None
 
 
 def stop(process: "subprocess.Popen[str]") -> None:
