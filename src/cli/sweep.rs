@@ -30,7 +30,7 @@ pub(super) struct SweepArguments {
     /// Only simulate one part of the sweep, such as 3/16, and write it to DIR for hbsim merge
     #[arg(long, value_name = "I/N", requires = "out", conflicts_with_all = ["report", "show", "chart", "title"])]
     shard: Option<Shard>,
-    /// Only check DIR, and print the sweep with all its files as JSON, for hbsim shard
+    /// Only check DIR, and print the whole sweep as JSON, for hbsim shard
     #[arg(long, hide = true)]
     print_request: bool,
 }

@@ -270,7 +270,6 @@ fn anything_but_one_run_to_one_host_is_refused_with_its_line() {
     ] {
         let error = PingLog::read("log", &text).expect_err(case);
         assert!(error.reason.starts_with(&format!("log {reason} {line}")), "{case}: {error:?}");
-        assert_eq!(error.line, Some(line), "{case}");
         assert!(error.help.contains("ping -D HOST"), "{case}");
     }
 }

@@ -97,7 +97,6 @@ impl Uptimes {
             file,
             &reason,
             "write the lines of each process to a file of its own, and give all files to --gc",
-        )
-        .at_line(self.continuations[0]))
+        ))
     }
 }

@@ -169,7 +169,7 @@ def simulate_on(executor: Executor, arguments: list[str], shards: int, options: 
 
 
 def checked_request(arguments: list[str], folder: Path, options: Options) -> str:
-    """A sweep with all its files, for the workers. Raises an error if its results could not go into `folder`."""
+    """A sweep with the text of its scenario, for the workers. Raises an error if its results could not go into `folder`."""
     threads = option("--threads", options.get("threads"))
     return call([*arguments, "--print-request", "--resume", *threads, *folder_arguments(folder, options)]).text
 

@@ -33,9 +33,6 @@ const WITHOUT_EFFECT: [&str; 18] = [
     "ReplayEvent.source",
 ];
 
-/// Keys whose words only say how to read a file.
-const FILE_FORMATS: [&str; 2] = ["format", "unit"];
-
 /// Tables that have the keys of another one. It is enough to set such a key in either.
 const SAME_KEYS: [(&str, &str); 5] = [
     ("DeliveryConfig", "NetworkConfig"),
@@ -78,7 +75,7 @@ impl<'a> Keys<'a> {
                 .any(|word| allowed.get(word).is_some());
             if has_type && !WITHOUT_EFFECT.contains(&&*name) && value.is_some() == inner.is_some() {
                 let is_new = self.found.insert(name.clone());
-                if (is_new || value.is_some()) && !FILE_FORMATS.contains(&&**key) {
+                if is_new || value.is_some() {
                     self.add_value(&name, allowed, inner);
                 }
             }
