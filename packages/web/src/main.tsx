@@ -59,8 +59,14 @@ function Page() {
   const lastLinks = useRef<Partial<Record<Screen, Link>>>({});
   lastLinks.current[link.screen] = link;
 
+  /** The address that the page has last read or written. */
+  const knownHash = useRef(location.hash);
   useEffect(() => {
-    const follow = ({ newURL }: HashChangeEvent) => setState(({ link }) => open(new URL(newURL).hash, link));
+    const follow = ({ newURL }: HashChangeEvent) => {
+      const { hash } = new URL(newURL);
+      knownHash.current = hash;
+      setState(({ link }) => open(hash, link));
+    };
     addEventListener("hashchange", follow);
     return () => removeEventListener("hashchange", follow);
   }, []);
@@ -69,9 +75,11 @@ function Page() {
   // A plain effect only runs after the next paint. A click before that would write the previous address.
   useLayoutEffect(() => {
     const write = () => {
-      // After a click on a link, the timer would overwrite the address of the next page.
       clearTimeout(timer);
+      // The visitor has followed a link, of which the page has not heard yet.
+      if (location.hash !== knownHash.current) return;
       history.replaceState(null, "", hash);
+      knownHash.current = location.hash;
     };
     const timer = setTimeout(write, ADDRESS_DELAY_MS);
     // The button Back must find the latest edit, even if a link is followed at once.

@@ -137,6 +137,48 @@ test("an exercise is graded while it is edited, keeps its task, and gives its le
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("3-flapping");
 });
 
+test("an exercise shows its task once", async ({ page }) => {
+  await open(page, "#/explore?scenario=2-gc-pauses");
+  await expect(page.locator(".notes")).toContainText("You may change");
+  await expect(page.getByLabel("The scenario as TOML")).toContainText("try =");
+  await expect(page.getByLabel("The scenario as TOML")).not.toContainText("You may change");
+});
+
+test("the last change wins, and an edit leaves the lesson and the editor in their places", async ({ page }) => {
+  await open(page, "#/explore?scenario=lossy-network&set=detector.timeout=2.5s&set=network.loss=0.1");
+  await expect(page.locator(".fresh .setup")).toContainText("after 2.5 s of silence");
+  const editor = page.getByLabel("The scenario as TOML");
+  const top = () => page.locator(".editor").evaluate((element: HTMLElement) => element.offsetTop);
+  await expect(page.locator(".notes")).toBeVisible();
+  const topBefore = await top();
+
+  await editor.getByText('"3.5s"').click();
+  for (const key of ["End", "ArrowLeft", "ArrowLeft", "Backspace", "9"]) await page.keyboard.press(key);
+  await expect(page.locator(".fresh .setup")).toContainText("after 3.9 s of silence");
+  await expect(page.locator(".changes button")).toHaveText(["--set network.loss=0.1 ×"]);
+  await expect(page.locator(".notes")).toContainText("three heartbeats in a row");
+  expect(await top()).toBe(topBefore);
+
+  await page.getByRole("slider", { name: "timeout" }).fill("5");
+  await expect(page.locator(".fresh .setup")).toContainText("after 5 s of silence");
+});
+
+test("a laptop shows the answer to Why?", async ({ page }) => {
+  await open(page, "#/explore?scenario=split-brain");
+  await resize(page, { width: 1366, height: 768 });
+  await page
+    .getByRole("button", { name: /^Why was/ })
+    .first()
+    .click();
+  await expect(page.locator(".why b").first()).toBeInViewport({ ratio: 1 });
+});
+
+test("a phone shows the text of a lesson before its pictures", async ({ page }) => {
+  await open(page, "#/explore?scenario=split-brain");
+  await resize(page, { width: 390, height: 844 });
+  await expect(page.locator(".notes")).toBeInViewport({ ratio: 1 });
+});
+
 test("an exercise only has sliders for the keys of its task", async ({ page }) => {
   await open(page, "#/explore?scenario=3-flapping");
   await expect(page.locator(".notes")).toContainText("You may change detector.timeout");
@@ -223,7 +265,7 @@ for (const scenario of ["scenario=game", "text=cluster.nodes=5%0Atopology.kind='
 for (const name of ["Remove --set duration=1h", "detector.timeout=12s"]) {
   test(`the button "${name}" shortens the run, so the replay chooses its part again`, async ({ page }) => {
     await open(page, "#/explore?scenario=game&set=duration=1h&window=600,700");
-    await expect(score(page)).toContainText("of which this is a part");
+    await expect(score(page)).toContainText("In the whole run:");
     await page.getByRole("button", { name }).click();
     await expect(score(page)).toContainText("This run:");
   });

@@ -62,6 +62,17 @@ for (const name of FIGURES.filter((name) => name !== "game")) {
   });
 }
 
+for (const name of ["trade-off", "clients"]) {
+  test(`the labels of the chart on the slide ${name} are nearly as large as its sentence`, async ({ page }) => {
+    await openSlide(page, name);
+    await resize(page, { width: 1366, height: 768 });
+    await page.keyboard.press("Space");
+    const label = await page.locator(".chart svg text").first().boundingBox();
+    const word = await page.locator(".sentence b").first().boundingBox();
+    expect((label?.height ?? 0) / (word?.height ?? 1)).toBeGreaterThan(0.7);
+  });
+}
+
 test("the slide game, which hides no answer, fits a projector", async ({ page }) => {
   await page.emulateMedia({ reducedMotion: "reduce" });
   await openSlide(page, "game");

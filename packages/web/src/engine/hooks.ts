@@ -94,7 +94,7 @@ export function useMeasured(logs: Logs | null): Asked<Conditions> {
 }
 
 /** The engine draws a chart as it does for a report. That waits until the width is known. */
-export function usePicture(chart: Chart, width: number): Asked<Picture> {
+export function usePicture(chart: Chart, width: number, frameHeight?: number): Asked<Picture> {
   const id = useId();
-  return useCall(quick, width > 0 ? { draw: { chart, width, id } } : null);
+  return useCall(quick, width > 0 ? { draw: { chart, width, frame_height: frameHeight, id } } : null);
 }

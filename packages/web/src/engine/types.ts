@@ -104,7 +104,7 @@ export type Call =
   | { answer_with_files: Request }
   | { built_in: string }
   | { measure: Logs }
-  | { draw: { chart: Chart; width: number; id: string } };
+  | { draw: { chart: Chart; width: number; frame_height?: number; id: string } };
 
 /** Has a request answered, in whatever way the engine runs. */
 export type Ask = <Data>(request: Request) => Promise<Answer<Data>>;

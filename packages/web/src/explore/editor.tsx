@@ -1,13 +1,14 @@
 // The editor for TOML. It underlines the errors that the engine has found.
 
 import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
-import { HighlightStyle, StreamLanguage, syntaxHighlighting } from "@codemirror/language";
+import { codeFolding, foldEffect, HighlightStyle, StreamLanguage, syntaxHighlighting } from "@codemirror/language";
 import { toml } from "@codemirror/legacy-modes/mode/toml";
 import { setDiagnostics } from "@codemirror/lint";
 import { EditorView, keymap, lineNumbers } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { Failure } from "../engine/types";
+import { rangeOfTask } from "./notes";
 
 const COLOURS = HighlightStyle.define([
   { tag: tags.comment, color: "var(--muted)" },
@@ -21,6 +22,12 @@ interface Props {
   text: string;
   failure?: Failure;
   onChange(text: string): void;
+}
+
+/** An exercise needs its task in the text, but the page already shows it above the editor. */
+function foldTask(editor: EditorView) {
+  const range = rangeOfTask(editor.state.doc.toString());
+  if (range) editor.dispatch({ effects: foldEffect.of(range) });
 }
 
 export function Editor(props: Props) {
@@ -38,6 +45,7 @@ export function Editor(props: Props) {
         lineNumbers(),
         EditorView.lineWrapping,
         history(),
+        codeFolding(),
         keymap.of([...defaultKeymap, ...historyKeymap]),
         StreamLanguage.define(toml),
         syntaxHighlighting(COLOURS),
@@ -47,14 +55,16 @@ export function Editor(props: Props) {
         }),
       ],
     });
+    foldTask(view.current);
     return () => view.current?.destroy();
   }, []);
 
   // Another scenario is an edit like any other, so Undo brings the visitor's text back.
   useLayoutEffect(() => {
-    const shown = view.current?.state.doc;
-    if (shown && shown.toString() !== text)
-      view.current?.dispatch({ changes: { from: 0, to: shown.length, insert: text } });
+    const editor = view.current;
+    if (!editor || editor.state.doc.toString() === text) return;
+    editor.dispatch({ changes: { from: 0, to: editor.state.doc.length, insert: text } });
+    foldTask(editor);
   }, [text]);
 
   useEffect(() => {

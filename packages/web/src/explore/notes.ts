@@ -9,6 +9,12 @@ export function withoutNotes(scenario: string): string {
   return scenario.replace(/^(notice|try) = """.*?"""\n/gms, "");
 }
 
+/** Where the text of `try` stands, between its quotes. */
+export function rangeOfTask(scenario: string): { from: number; to: number } | undefined {
+  const [from, to] = /^try = """(.+?)"""$/dms.exec(scenario)?.indices?.[1] ?? [];
+  return from === undefined || to === undefined ? undefined : { from, to };
+}
+
 /** A part of the text of `try`. It has `settings` if it is a row of options that can be applied. */
 export interface Suggestion {
   text: string;

@@ -9,7 +9,9 @@ import { withAttachedUnits } from "./words";
 
 export function ChartView({ chart, canSave }: { chart: Chart; canSave?: boolean }) {
   const [ref, { width }] = useSize<HTMLDivElement>();
-  const picture = usePicture(chart, width);
+  // The style of a slide enlarges its chart, which must then be lower.
+  const frameHeight = ref.current && getComputedStyle(ref.current).getPropertyValue("--frame-height");
+  const picture = usePicture(chart, width, Number(frameHeight) || undefined);
   const name = `${chart.title.toLowerCase().replace(/\W+/g, "-")}.svg`;
   return (
     <figure class="chart" aria-busy={picture.isBusy}>

@@ -11,6 +11,7 @@ import { type Slider, Sliders } from "../parts/controls";
 import { Legend } from "../parts/marks";
 import { PHONE, useMedia } from "../parts/screen";
 import { Failures, Progress, usePermission } from "../parts/status";
+import { counted } from "../parts/words";
 import { Transport, useClock } from "./clock";
 import { Cluster, clusterMarks, SampleNote } from "./cluster";
 import { FAULTS, faultSetting, isAddedFault } from "./faults";
@@ -145,9 +146,8 @@ function Player(props: PlayerProps) {
     if (watcher && conditionsAt(watcher, clock.time).includes("crashed")) return <span class="belief">unknown</span>;
     return (
       <>
-        <span class={`belief ${belief}`}>
-          {belief === "dead" && !observer ? `${countKnowing(node, clock.time)} say dead` : belief}
-        </span>
+        <span class={`belief ${belief}`}>{belief}</span>
+        {belief === "dead" && !observer && <small>{counted(countKnowing(node, clock.time), "vote")}</small>}
         {wrong && showsTruth && (
           <button type="button" aria-label={`Why was ${node.name} declared dead?`} onClick={explain}>
             Why?
@@ -219,7 +219,7 @@ function Player(props: PlayerProps) {
             {observer && nodes.length < members && (
               <small>
                 {" "}
-                of {nodes.length} of the {members} nodes
+                (showing {nodes.length} of {members} nodes)
               </small>
             )}
           </h2>
@@ -236,8 +236,7 @@ function Player(props: PlayerProps) {
         {showsTruth && isPhone && faultButtons}
         {showsTruth && (
           <p class={`score ${isFresh ? "fresh" : "outdated"}`} role="status">
-            <b>{recording.is_whole_run ? "This run:" : "The whole run, of which this is a part:"}</b>{" "}
-            {replay.report.answer}
+            <b>{recording.is_whole_run ? "This run:" : "In the whole run:"}</b> {replay.report.answer}
           </p>
         )}
         {explained && (

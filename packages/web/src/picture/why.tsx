@@ -1,5 +1,6 @@
 // The explanation of `hbsim why` for one false positive.
 
+import { useEffect, useRef } from "preact/hooks";
 import { quick } from "../engine/engine";
 import { useAnswer } from "../engine/hooks";
 import type { ScenarioInput, WrongOpinion } from "../engine/types";
@@ -15,8 +16,11 @@ interface Props {
 
 export function Why({ scenario, opinion, onApply, onClose }: Props) {
   const why = useAnswer(quick, { why: { scenario, wrong_opinion: opinion.number } });
+  // In a small window, the answer can lie below the button that has asked for it.
+  const section = useRef<HTMLElement>(null);
+  useEffect(() => section.current?.scrollIntoView({ block: "nearest" }), [why.fresh]);
   return (
-    <section class="why" aria-label="Why">
+    <section class="why" aria-label="Why" ref={section}>
       <Result asked={why}>
         {({ report }) => {
           const texts = report.overview.flatMap(({ content }) => (typeof content === "string" ? [content] : []));
