@@ -11,6 +11,7 @@ use super::agreement::Estimate;
 use super::{Comparison, Experiment, experiments, file, presets, read_rows, samples_of};
 
 const FILE: &str = "predictions.csv";
+const VALIDATION: &str = "docs/reference/validation.md";
 
 /// The predictions, by names such as `nats short pause 7s: share`.
 pub(super) fn stored() -> BTreeMap<String, Estimate> {
@@ -51,13 +52,15 @@ pub(super) struct Scores {
 
 impl Scores {
     pub(super) fn assert_documented(&self) {
-        for name in ["README.md", "docs/reference/validation.md"] {
-            let page =
-                fs::read_to_string(project().join(name)).expect("it exists").replace('\n', " ");
-            let scores =
-                [format!("{} comparisons", self.today), format!("{} predictions", self.blind)];
-            assert!(scores.iter().all(|score| page.contains(score)), "{name} must say: {scores:?}");
-        }
+        let scores = [format!("{} comparisons", self.today), format!("{} predictions", self.blind)];
+        assert_says(VALIDATION, &scores);
+    }
+}
+
+fn assert_says(page: &str, claims: &[String]) {
+    let text = fs::read_to_string(project().join(page)).expect("it exists").replace('\n', " ");
+    for claim in claims {
+        assert!(text.contains(claim), "{page} must say: {claim}");
     }
 }
 
@@ -105,18 +108,16 @@ fn the_readme_states_the_error_of_the_predictions() {
     errors.sort_by(f64::total_cmp);
     let median = 100.0 * errors[errors.len() / 2];
 
-    let readme =
-        fs::read_to_string(project().join("README.md")).expect("it exists").replace('\n', " ");
-    for claim in [
+    let late = instant.all - instant.agree;
+    let claims = [
         format!("{within_a_tenth} mean detection times were within 10 %"),
         format!("the median error was {median:.1} %"),
         format!("leaves out {} nearly instant detections", instant.all),
-        format!("got {} of them right, but was up to {worst_for_instant:.0} s late", instant.agree),
+        format!("for {late} of which hbsim was up to {worst_for_instant:.0} s late"),
         format!("{false_positives} predictions of an eviction rate held"),
-        format!("{of_hierarchies} predictions held"),
-    ] {
-        assert!(readme.contains(&claim), "README.md must say: {claim}");
-    }
+    ];
+    assert_says("README.md", &claims);
+    assert_says(VALIDATION, &[format!("{of_hierarchies} predictions held")]);
 }
 
 /// `SNAPSHOTS=overwrite` adds the predictions for a new experiment. A recommendation is a
