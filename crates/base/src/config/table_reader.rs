@@ -41,6 +41,8 @@ pub struct TableReader<'a> {
     ignores_unknown_keys: bool,
     /// Further values of `kind`, which the user's program has added.
     pub added_kinds: Vec<&'static str>,
+    /// Ends the help for an unknown `kind`, if the user can add kinds.
+    pub how_to_add_kinds: &'static str,
 }
 
 /// A key that the table can have.
@@ -112,6 +114,7 @@ fn read_titled<'a, T>(
         missing_keys: Vec::new(),
         ignores_unknown_keys: false,
         added_kinds: Vec::new(),
+        how_to_add_kinds: "",
     };
     let result = read(&mut table);
     table.report_missing_and_unknown_keys();
@@ -174,7 +177,8 @@ impl<'a> TableReader<'a> {
         let kinds = &[kinds, &self.added_kinds].concat();
         let found = match self.entry("kind") {
             Some(entry) => {
-                self.position("kind").read_word(&entry.value, kinds, &format!("a {what} kind"))
+                let what = format!("a {what} kind");
+                self.position("kind").read_word(&entry.value, kinds, &what, self.how_to_add_kinds)
             }
             None => {
                 self.report_missing("kind", kinds[0], &format!("It can be {}.", kinds.join(", ")));
@@ -491,12 +495,14 @@ impl<'a> ValuePosition<'a> {
         Misfit { path: self.path(), cause }
     }
 
-    /// Reads a string that must be one of `words`. `what` describes them in the error message.
+    /// Reads a string that must be one of `words`. `what` describes them in the error message, and
+    /// `otherwise` ends its help if no word is similar.
     pub(super) fn read_word(
         &self,
         value: &Value,
         words: &[&'static str],
         what: &str,
+        otherwise: &str,
     ) -> Option<&'static str> {
         let ValueKind::Text(text) = &value.kind else {
             return self.mismatch(value, ValueType::OneOf(words.to_vec()));
@@ -511,7 +517,7 @@ impl<'a> ValuePosition<'a> {
         let help = match closest_match(text, words.iter().copied()) {
             Some(meant) if words.len() > MAX_LISTED_WORDS => format!("did you mean \"{meant}\"?"),
             Some(meant) => format!("did you mean \"{meant}\"? It {all}"),
-            None => format!("it {all}"),
+            None => format!("it {all}{otherwise}"),
         };
         self.report_with_help(value, format!("\"{}\" is not {what}", printable(text)), help)
     }

@@ -230,7 +230,7 @@ impl<C, T: Keyword> FromValue<C> for T {
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, _: &C) -> Option<T> {
         let what = format!("a valid value of `{}`", position.key());
-        let word = position.read_word(value, words::<T>(), &what)?;
+        let word = position.read_word(value, words::<T>(), &what, "")?;
         T::deserialize(StrDeserializer::<Error>::new(word)).ok()
     }
 }
