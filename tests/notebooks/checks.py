@@ -172,7 +172,7 @@ def answers(lesson: SimpleNamespace) -> None:
     expect((250 - 200) / 10, about=5)
     expect(-math.log10(NormalDist().cdf(-5)), about=6.54, within=0.005)
     expect(0.98 * 0.02**2 * 86_400, about=34, within=0.2)
-    expect(lesson.with_pause, between=(20, 90))
+    expect(lesson.with_pause, about=31, within=1)
 
     expect(math.e**3, about=20, within=0.1)
     expect(rate("patient"), about=2, within=0.7)
@@ -184,5 +184,12 @@ def answers(lesson: SimpleNamespace) -> None:
     expect(lesson.per_week(1.4, 7) * 52, about=3.3, within=0.1)
     expect(9.9 / 8, about=1.23, within=0.01)
     expect(lesson.per_week(1.4, 7, nodes=2000), about=0.64, within=0.01)
-    expect(lesson.per_week(0.7, 7), about=0.13, within=0.005)
+    advised = lesson.fast.interval_s.item()
+    expect(advised, about=0.69)
+    expect(lesson.per_week(advised, 7), about=0.13, within=0.005)
+    expect(lesson.with_tie, about=1.35, within=0.01)
+    # The formula without a tie only holds for the advised interval.
+    counted = lesson.tie.set_index("interval_s").false_positives_per_day
+    expect(7 * counted[advised] / lesson.per_week(advised, 7, loss=0.2), about=1, within=0.1)
+    expect(7 * counted[0.7] / lesson.per_week(0.7, 7, loss=0.2), about=3, within=0.4)
     expect(lesson.fast.detection_s_p99.item(), between=(4.8, 5.0))
