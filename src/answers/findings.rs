@@ -259,7 +259,7 @@ impl Finding {
                 short_duration(failures.longest.seconds())
             ),
             Finding::Undetected(failures) => format!(
-                "{}: the node is back before the cluster notices, but only after up to {}.",
+                "{}. A node is down for up to {}, and returns before the cluster notices.",
                 failures.clause(),
                 short_duration(failures.longest.seconds())
             ),

@@ -362,6 +362,8 @@ fn heading_lines(heading: &str, width: usize) -> Vec<String> {
     for word in letters.chunk_by(is_one_word) {
         match words.last_mut() {
             Some(last) if ["per ", "▸ "].contains(&last.as_str()) => last.extend(word),
+            // The end of `heartbeats_by` is too short for a line of its own.
+            Some(last) if last.ends_with('_') && word.len() <= 2 => last.extend(word),
             _ => words.push(String::from_iter(word)),
         }
     }

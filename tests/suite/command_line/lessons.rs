@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::csv_table::CsvTable;
-use crate::program::{self, ProgramOutput, hbsim, hbsim_with_input, scratch};
+use crate::program::{self, ProgramOutput, hbsim, hbsim_ok, hbsim_with_input, scratch};
 
 fn run(command: &str) -> ProgramOutput {
     let output = hbsim(&Vec::from_iter(command.split(' ').chain(["--replications=4"])));
@@ -305,5 +305,26 @@ fn a_chart_that_is_asked_for_by_name_has_its_own_labels() {
         assert_eq!(hbsim_in(&folder, &format!("{line} --report=c.svg")).code, Some(0), "{line}");
         let chart = fs::read_to_string(folder.join("c.svg")).expect("a chart");
         assert!(chart.contains(right) && !chart.contains(wrong), "{line}");
+    }
+}
+
+#[test]
+fn a_sweep_does_not_advise_setting_the_key_that_it_sweeps() {
+    let output = hbsim_ok(&["sweep", "layers"]);
+    assert!(output.stdout.contains("heartbeats_by"), "{}", output.stdout);
+    assert_eq!(output.stderr, "");
+
+    let hang = "--set=faults.0.kind=hang";
+    let output = hbsim_ok(&["sweep", "pull", hang, "--sweep=seed=1,2", "--replications=1"]);
+    assert!(output.stderr.contains("write cluster.heartbeats_by"), "{}", output.stderr);
+}
+
+#[test]
+fn a_suggestion_that_prevents_conflicting_writes_shows_that_there_are_none() {
+    for (lesson, change) in
+        [("fencing", "clients.fencing_tokens=true"), ("github-2018", "detector.timeout=45s")]
+    {
+        let answer = hbsim_ok(&["run", lesson, "--set", change]).stdout;
+        assert!(answer.contains("conflicting writes"), "{answer}");
     }
 }
