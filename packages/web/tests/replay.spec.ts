@@ -176,7 +176,8 @@ test("a laptop shows the answer to Why?", async ({ page }) => {
 test("a phone shows the text of a lesson before its pictures", async ({ page }) => {
   await open(page, "#/explore?scenario=split-brain");
   await resize(page, { width: 390, height: 844 });
-  await expect(page.locator(".notes")).toBeInViewport({ ratio: 1 });
+  await page.getByText("What to notice").click();
+  await expect(page.locator(".notes").getByText("Without a quorum")).toBeInViewport({ ratio: 1 });
 });
 
 test("an exercise only has sliders for the keys of its task", async ({ page }) => {
