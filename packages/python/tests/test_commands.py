@@ -2,8 +2,8 @@
 
 import pickle
 import shlex
-import tomllib
 import sys
+import tomllib
 from collections.abc import Callable
 from datetime import timedelta
 from pathlib import Path
