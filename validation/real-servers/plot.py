@@ -25,7 +25,8 @@ def draw_predictions(rows: list[Row]) -> None:
     far = [row for row in means if error_of(row) > CLOSE]
 
     figure, axes = pyplot.subplots(figsize=(6.4, 4.4), layout="constrained")
-    axes.set(xlabel="measured on the real server", ylabel="predicted by hbsim", xscale="log", yscale="log")
+    axes.set(xlabel="measured on the real server (log scale)", xscale="log")
+    axes.set(ylabel="predicted by hbsim (log scale)", yscale="log")
     axes.axline((1, 1), (2, 2), color="lightgrey", zorder=0)
     for group, label, (_, _, marker, colour) in zip([close, far], ["within 10 %", "further off"], STYLES):
         real, predicted = ([float(row[column]) for row in group] for column in ("real", "predicted"))
@@ -65,7 +66,8 @@ def draw_presets(rows: list[Row]) -> None:
             group = [row for row in shown if row["agrees"] == agrees]
             real, simulated = ([float(row[column]) for row in group] for column in ("real", "simulated"))
             axes.scatter(real, simulated, label=f"{label} ({len(group)})", marker=marker, color=colour, alpha=0.7)
-        axes.set(xlabel="real server", ylabel="hbsim")
+        scale = " (log scale)" if axes is times else ""
+        axes.set(xlabel=f"real server{scale}", ylabel=f"hbsim{scale}")
         axes.xaxis.set_major_formatter(formatter)
         axes.yaxis.set_major_formatter(formatter)
         # The corner itself has points.
