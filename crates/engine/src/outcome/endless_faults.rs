@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 
 use super::run_outcome::Cause;
 use crate::protocol::{Cluster, FaultEffect, NodeId};
+use crate::verdicts::Verdicts;
 
 /// The nodes that such faults hit.
 #[derive(Default)]
 pub(super) struct EndlessFaults {
-    /// These have crashed, or are paused or cut off.
+    crashed: BTreeSet<NodeId>,
+    /// These are paused or cut off.
     silenced: BTreeSet<NodeId>,
     /// The links of these are slow, or lose some messages.
     degraded: BTreeSet<NodeId>,
@@ -18,10 +20,10 @@ impl EndlessFaults {
     pub(super) fn add(&mut self, effect: &FaultEffect, target: Option<NodeId>) {
         let nodes = match effect {
             FaultEffect::Degradation(links) if links.loss < 1.0 => &mut self.degraded,
-            FaultEffect::Degradation(_)
-            | FaultEffect::Pause(_)
-            | FaultEffect::Partition(_)
-            | FaultEffect::Crash { .. } => &mut self.silenced,
+            FaultEffect::Degradation(_) | FaultEffect::Pause(_) | FaultEffect::Partition(_) => {
+                &mut self.silenced
+            }
+            FaultEffect::Crash { .. } => &mut self.crashed,
             _ => return,
         };
         nodes.extend(target);
@@ -31,14 +33,16 @@ impl EndlessFaults {
     }
 
     /// A fault must hit the node, a voter, or a monitor or coordinator that may pass on its news.
-    /// A verdict without voters waits for a decision, which any node can be needed for.
+    /// A verdict without voters waits for a decision, which any node can be needed for. A crash ends
+    /// the votes of its node, so it only matters if nobody is left to decide.
     pub(super) fn can_keep_down(
         &self,
         node: NodeId,
         cause: Cause,
-        voters: &[NodeId],
+        verdicts: &Verdicts,
         cluster: Cluster,
     ) -> bool {
+        let voters = verdicts.votes.voters(node);
         let matters = |hit: &BTreeSet<NodeId>| {
             // Members have the lowest numbers.
             let Some(&last) = hit.last() else { return false };
@@ -48,6 +52,8 @@ impl EndlessFaults {
                 || voters.iter().any(|voter| hit.contains(voter))
         };
         let was_silenced = matches!(cause, Cause::Partition | Cause::Pause | Cause::ObserverPause);
-        matters(&self.silenced) || (!was_silenced && matters(&self.degraded))
+        matters(&self.silenced)
+            || (!was_silenced && matters(&self.degraded))
+            || (!verdicts.is_decidable(node) && matters(&self.crashed))
     }
 }

@@ -70,6 +70,9 @@ fn a_node_is_only_stuck_down_if_an_endless_fault_can_be_the_reason() {
             stuck,
         );
     }
+
+    let one_of_three = ["topology.monitors=3", "faults.1={kind='crash',nodes='m2',at='95s'}"];
+    assert_metric(scenario, &one_of_three, "stuck_down_per_run", 0.0);
 }
 
 #[test]
