@@ -1,8 +1,10 @@
 //! Gossip that follows a sample of the nodes gives the results of the full simulation.
 
+use std::fs;
+
 use serde_json::Value;
 
-use crate::program::{hbsim_ok, hbsim_with_input, json_of};
+use crate::program::{hbsim_ok, hbsim_with_input, json_of, scratch, utf8};
 
 /// 20 crashes, pauses of which a few are longer than the timeout, and a partition.
 const LARGE: &str = "benches/large.toml --set detector.timeout=10s";
@@ -190,5 +192,37 @@ fn an_answer_says_whether_it_rests_on_a_sample() {
             let answer = words_of(&format!("{command} --set follow={follow}"));
             assert!(answer.contains(right) && !answer.contains(wrong), "{command}: {answer}");
         }
+    }
+}
+
+#[test]
+fn a_figure_says_whether_its_counts_rest_on_a_sample() {
+    let folder = scratch("figure-of-a-sample");
+    let sweep = "sweep - --sweep timeout=10s,12s";
+    let rows = [
+        ("run - --set follow=sample", true),
+        ("run - --set follow=all", false),
+        (&format!("{sweep} --set follow=sample"), true),
+        (&format!("{sweep} --set follow=sample --show bytes"), false),
+        (&format!("{sweep} --set follow=all"), false),
+    ];
+    for (number, (command, is_estimated)) in rows.into_iter().enumerate() {
+        let file = folder.join(format!("{number}.svg"));
+        let mut arguments = Vec::from_iter(command.split(' '));
+        arguments.extend(["--report", utf8(&file)]);
+        hbsim_with_input(SPLIT, &arguments);
+
+        let figure = fs::read_to_string(file).expect("a figure");
+        assert_eq!(figure.contains("estimated"), is_estimated, "{command}");
+    }
+}
+
+#[test]
+fn the_time_between_wrong_opinions_is_as_uncertain_as_their_rate() {
+    for changes in ["", "--set faults=[] --set timeout=30s"] {
+        let row = &json_of(SPLIT, &format!("run - --set follow=sample {changes}"))[0];
+        let shortest_s = number(row, "wrong_opinion_recurrence_s_mean_low");
+        let most_per_day = number(row, "wrong_opinions_per_pair_day_high");
+        assert!((shortest_s * most_per_day / 86_400.0 - 1.0).abs() < 1e-4, "{row}");
     }
 }

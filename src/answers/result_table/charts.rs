@@ -13,11 +13,11 @@ use hbsim_base::units::sort_by_number;
 use hbsim_report::chart::{
     AxisUnit, CategoryAxis, Chart, Curve, Drawing, ErrorBar, HeatmapCell, Mark, NumberAxis,
 };
-use hbsim_sim::results::{Metric, Unit};
+use hbsim_sim::results::{Metric, MetricFormula, Unit};
 
 use super::columns::{Column, MESSAGES, detection_time, false_positives};
 use super::keys::{WIDE_RANGE, name_of};
-use super::notes::{limit_of_zeros, zeros_sentence};
+use super::notes::{NOTE_ON_SAMPLE, limit_of_zeros, zeros_sentence};
 use super::{Key, ResultRow, ResultTable};
 use crate::answers::charts::{
     TRADE_OFF, finite_interval, interval_ends, number_axis, round_for_chart, share_axis, time_axis,
@@ -98,18 +98,26 @@ pub(super) fn figure(table: &ResultTable) -> Chart {
         let findings = table.findings.iter().map(|finding| capitalised(finding.meaning()) + ".");
         chart.subtitle = Vec::from_iter(findings).join(" ");
     }
-    with_omissions(with_limit_of_zeros(chart, table, &columns), table, drawn)
+    with_omissions(with_notes(chart, table, &columns), table, drawn)
 }
 
 fn has_drawing(table: &ResultTable, column: Column) -> bool {
     table.all.iter().filter_map(|one| one.finite_estimate(column)).any(|one| one.value > 0.0)
 }
 
-/// Says in the subtitle what a zero means in these columns.
-fn with_limit_of_zeros(mut chart: Chart, table: &ResultTable, columns: &[Column]) -> Chart {
+/// Says in the subtitle what a zero means in these columns, and whether they rest on a sample. A
+/// chart is often shown without the notes of its table.
+fn with_notes(mut chart: Chart, table: &ResultTable, columns: &[Column]) -> Chart {
     if let Some(sentence) = zeros_sentence(table, columns) {
-        chart.subtitle = format!("{} {sentence}", chart.subtitle).trim_start().to_owned();
+        chart.subtitle += &format!(" {sentence}");
     }
+    let counts_events = |column: &Column| {
+        matches!(column.metric.formula(), MetricFormula::RareCount(_) | MetricFormula::Rate(_))
+    };
+    if table.has_any(Metric::FollowedNodes) && columns.iter().any(counts_events) {
+        chart.subtitle += &format!(" {NOTE_ON_SAMPLE}.");
+    }
+    chart.subtitle = chart.subtitle.trim_start().to_owned();
     chart
 }
 
@@ -349,7 +357,7 @@ fn trade_off(table: &ResultTable) -> Option<Chart> {
         Drawing::Curves { x, y, curves, vertical_lines: Vec::new() },
     );
     let chart = Chart { key: lines.legend_heading(), ..chart };
-    Some(with_omissions(with_limit_of_zeros(chart, table, &[false_positives]), table, drawn))
+    Some(with_omissions(with_notes(chart, table, &[false_positives]), table, drawn))
 }
 
 /// Says so if some rows are not drawn, because they lack a value or there is no room.
@@ -412,7 +420,7 @@ fn heat_map(table: &ResultTable) -> Option<Chart> {
         range_sentence(table, coloured),
         Drawing::Heatmap { x, y, colour, cells },
     );
-    Some(with_limit_of_zeros(chart, table, &[coloured]))
+    Some(with_notes(chart, table, &[coloured]))
 }
 
 /// The axis of a metric. It is logarithmic if the values need that. It has no label, because a

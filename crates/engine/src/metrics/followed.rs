@@ -15,6 +15,7 @@
 use hbsim_base::statistics;
 use hbsim_base::statistics::{Bounds, Estimate, Interval};
 
+use super::formula::inverse;
 use super::{Metric, MetricFormula, RunRecord};
 
 /// A 95 % confidence interval reaches about this many standard deviations to each side.
@@ -22,8 +23,8 @@ const DEVIATIONS: f64 = 2.0;
 /// If an event was never seen, its mean count is below this with 95 % confidence.
 const RULE_OF_THREE: f64 = 3.0;
 
-/// Widens the interval of a count or a rate by what another sample could have shown. Other metrics,
-/// and runs that have followed all members, keep their estimate.
+/// Widens the interval of a count, a rate or its inverse by what another sample could have shown.
+/// Other metrics, and runs that have followed all members, keep their estimate.
 pub(super) fn with_unfollowed_members(
     estimate: Estimate,
     metric: Metric,
@@ -38,7 +39,9 @@ pub(super) fn with_unfollowed_members(
     // The number of events behind the metric, with its usual interval.
     let counts: Vec<u64> = match metric.formula() {
         MetricFormula::RareCount(count) => runs.iter().map(count).collect(),
-        MetricFormula::Rate(events) => runs.iter().map(|run| events(run).0).collect(),
+        MetricFormula::Rate(events) | MetricFormula::Recurrence(events) => {
+            runs.iter().map(|run| events(run).0).collect()
+        }
         _ => return estimate,
     };
     let count = Bounds::from(Some(statistics::count(&counts, metric.bursts_in(&runs[0]))));
@@ -60,7 +63,13 @@ pub(super) fn with_unfollowed_members(
     let wider_high = count.value + error_above + unseen_events;
 
     // The metric may be a rate, so its limits are scaled like the limits of the count.
-    let low = if count.low > 0.0 { interval.low * wider_low / count.low } else { 0.0 };
-    let high = interval.high * wider_high / count.high;
-    Estimate { interval: Some(Interval { low, high }), ..estimate }
+    let widened = |Interval { low, high }| Interval {
+        low: if count.low > 0.0 { low * wider_low / count.low } else { 0.0 },
+        high: high * wider_high / count.high,
+    };
+    let interval = match metric.formula() {
+        MetricFormula::Recurrence(_) => inverse(widened(inverse(interval))),
+        _ => widened(interval),
+    };
+    Estimate { interval: Some(interval), ..estimate }
 }

@@ -95,9 +95,7 @@ impl MetricFormula {
             Rate(events) => statistics::rate(&per_run(runs, events), bursts),
             Recurrence(events) => {
                 let rate = statistics::rate(&per_run(runs, events), bursts)?;
-                let Interval { low, high } = rate.interval?;
-                let interval = Interval { low: 1.0 / high, high: 1.0 / low };
-                Some(Estimate { value: 1.0 / rate.value, interval: Some(interval) })
+                Some(Estimate { value: 1.0 / rate.value, interval: Some(inverse(rate.interval?)) })
             }
             Ratio(parts) => ratio(&per_run(runs, parts)),
             Share(parts) => share(&per_run(runs, parts), bursts),
@@ -128,6 +126,11 @@ impl MetricFormula {
             }
         }
     }
+}
+
+/// Turns the interval of a rate into that of the time between its events, or back.
+pub(super) fn inverse(Interval { low, high }: Interval) -> Interval {
+    Interval { low: 1.0 / high, high: 1.0 / low }
 }
 
 fn per_run<T>(runs: &[RunRecord], value: fn(&RunRecord) -> T) -> Vec<T> {
