@@ -471,6 +471,11 @@ fn a_single_incident_is_never_given_per_day() {
         (&format!("{once} --set=topology=gossip"), "in 120 s, by single observers", "a day"),
         (&format!("{once} --set=timeout=20s"), "0 in 20 min, or fewer than 0.3 per run", "a day"),
         (&format!("{once} --show=false_positives_per_day"), "720", ""),
+        (
+            &format!("{once} --set=topology=gossip --set=also_show=['wrong_opinions_per_day']"),
+            "wrong opinions per day",
+            "",
+        ),
         (&format!("{once} --set=faults.0.every=1m"), "in 120 s, or 720 a day", ""),
     ];
     check("single-incident", &rows);
