@@ -309,10 +309,13 @@ fn a_chart_that_is_asked_for_by_name_has_its_own_labels() {
 }
 
 #[test]
-fn a_sweep_does_not_advise_setting_the_key_that_it_sweeps() {
+fn a_sweep_does_not_advise_setting_a_value_that_it_sweeps() {
     let output = hbsim_ok(&["sweep", "layers"]);
     assert!(output.stdout.contains("heartbeats_by"), "{}", output.stdout);
     assert_eq!(output.stderr, "");
+
+    let others = hbsim_ok(&["sweep", "layers", "--sweep=cluster.heartbeats_by=machine,process"]);
+    assert!(others.stderr.contains("\"application\""), "{}", others.stderr);
 
     let hang = "--set=faults.0.kind=hang";
     let output = hbsim_ok(&["sweep", "pull", hang, "--sweep=seed=1,2", "--replications=1"]);
