@@ -163,6 +163,27 @@ test("the last change wins, and an edit leaves the lesson and the editor in thei
   await expect(page.locator(".fresh .setup")).toContainText("after 5 s of silence");
 });
 
+test("an edit takes back the setting of a real system, and leaves the other changes", async ({ page }) => {
+  await open(page, "#/explore?scenario=zookeeper-session&set=sessionTimeout=10000&set=network.loss=0.01&nodes=7");
+  await expect(page.locator(".fresh .setup")).toContainText("after 10 s of silence");
+
+  await page.getByLabel("The scenario as TOML").getByText('"30s"').first().click();
+  for (const key of ["Home", ...Array(12).fill("ArrowRight"), "Backspace", "2"]) await page.keyboard.press(key);
+  await expect(page.locator(".fresh .setup")).toContainText("after 20 s of silence");
+  await expect(page.locator(".changes button")).toHaveText(["--set network.loss=0.01 ×", "--nodes 7 ×"]);
+});
+
+test("a change that does not fit the chosen case shows its error on the first screen", async ({ page }) => {
+  await open(page, "#/explore?scenario=phi-adapts&case=varying, phi");
+  await resize(page, { width: 1366, height: 768 });
+  await page.getByRole("button", { name: "detector.timeout=3s" }).click();
+  await expect(page.getByRole("alert")).toContainText("is not a key of detector kind");
+  await expect(page.getByRole("alert")).toBeInViewport();
+
+  await page.getByRole("button", { name: "steady, fixed timeout" }).click();
+  await expect(page.locator(".fresh .setup")).toContainText("after 3 s of silence");
+});
+
 test("a laptop shows the answer to Why?", async ({ page }) => {
   await open(page, "#/explore?scenario=split-brain");
   await resize(page, { width: 1366, height: 768 });
