@@ -259,7 +259,7 @@ impl Finding {
                 short_duration(failures.longest.seconds())
             ),
             Finding::Undetected(failures) => format!(
-                "{}. A node is down for up to {}, and returns before the cluster notices.",
+                "{}. A node is down for up to {}, and is back before the cluster notices.",
                 failures.clause(),
                 short_duration(failures.longest.seconds())
             ),
