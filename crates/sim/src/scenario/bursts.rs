@@ -97,15 +97,18 @@ pub fn worst_burst(scenario: &Scenario) -> Option<(String, u32)> {
 /// those.
 fn region_that_one_verdict_evicts(scenario: &Scenario) -> Option<(u32, Span)> {
     let TopologyConfig::Hierarchical(hierarchy) = &scenario.topology else { return None };
-    let DetectionModel::Reports { interval, .. } = scenario.topology_model().detection else {
-        return None;
-    };
     let timeout = hierarchy.region_timeout()?;
 
     let is_degraded = scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::Degrade(_)));
     let can_be_lost = scenario.network.can_lose_messages() || is_degraded;
     let latencies = scenario.network.deliveries().map(|link| link.latency.quantile(1.0));
-    let can_be_late = interval.seconds() + latencies.fold(0.0, f64::max) >= timeout.seconds();
+    let can_be_late = match scenario.topology_model().detection {
+        DetectionModel::Reports { interval, .. } => {
+            interval.seconds() + latencies.fold(0.0, f64::max) >= timeout.seconds()
+        }
+        // Nothing is known about the delay, for example because reports wait in a queue.
+        _ => true,
+    };
     (can_be_lost || can_be_late).then(|| (largest_region(scenario), timeout))
 }
 
