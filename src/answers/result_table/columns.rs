@@ -11,6 +11,7 @@ use hbsim_report::{DataTable, Presence};
 use hbsim_sim::results::{Metric, Unit};
 
 use super::{ResultRow, ResultTable};
+use crate::answers::expectations::is_detection_time;
 use crate::answers::harms::HARMS;
 use crate::answers::uncertainty::NOTABLE_SHARE;
 
@@ -49,6 +50,8 @@ impl Column {
 
     pub(crate) fn format(self, value: f64) -> String {
         match self.metric {
+            // Only a detection that takes for ever reads as "never". A good period does not.
+            metric if value.is_infinite() && !is_detection_time(metric) => "∞".to_owned(),
             metric if metric.is_duration() => short_duration(value),
             // The heading says "per s".
             metric if metric.unit() == Unit::ByteRate => byte_rate(value).replace("/s", ""),
