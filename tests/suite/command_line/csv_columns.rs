@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use hbsim_sim::results::{Metric, MetricFormula, Statistic};
+
 use crate::csv_table::{CsvTable, Row};
 use crate::program::{hbsim, hbsim_for_results, hbsim_ok, scratch, utf8};
 
@@ -19,6 +21,17 @@ const CORE_COLUMNS: &str = "scenario,topology,nodes,interval_s,timeout_s,seed,re
     false_positives_per_run_high,false_positives_per_day,false_positives_per_day_low,\
     false_positives_per_day_high,messages_per_s,messages_per_s_low,messages_per_s_high,\
     bytes_per_s,busiest_node_messages_per_s,finding";
+
+/// With few events, a quantile or the time between events has no upper limit. The empty column of
+/// that end then comes with the lower one.
+fn can_lack_upper_limit(metric: &str) -> bool {
+    matches!(
+        Metric::from_name(metric).map(Metric::formula),
+        Some(
+            MetricFormula::DetectionTime(_, Statistic::Quantile(_)) | MetricFormula::Recurrence(_)
+        )
+    )
+}
 
 #[test]
 fn all_commands_have_the_core_columns_after_the_swept_keys_and_then_what_their_table_shows() {
@@ -55,8 +68,10 @@ fn all_commands_have_the_core_columns_after_the_swept_keys_and_then_what_their_t
             assert_eq!(main.column(name), all.column(name), "{command}: {name}");
         }
         for name in all.columns.iter().filter(|name| !main.columns.contains(name)) {
-            // The upper end of an interval can be open, but it comes with the lower one.
-            let with_values = name.replace("_high", "_low");
+            let with_values = match name.strip_suffix("_high") {
+                Some(metric) if can_lack_upper_limit(metric) => format!("{metric}_low"),
+                _ => name.clone(),
+            };
             assert!(
                 !name.contains('.') && !all.column(&with_values).concat().is_empty(),
                 "{command}: {name}"
