@@ -516,7 +516,7 @@ fn notes_state_their_facts_briefly() {
         ),
         (
             &format!("sweep b.toml --set=topology=gossip --sweep=timeout=8s,9s {split}"),
-            "During a split, the majority adds up both sides",
+            "During a split, hbsim counts both sides towards the majority",
             "A wrong opinion is",
         ),
         (

@@ -238,7 +238,7 @@ impl<D: Detector> Tables<D> {
         let next_deadline =
             self.deadlines.find_overdue(observers, observer, now, afterwards, |words, silence| {
                 overdue.insert_words(words);
-                // A detector that predicts arrivals can set a deadline before the last one.
+                // The deadline can lie before the last heartbeat, if the detector predicts arrivals.
                 waited = waited.min(silence.deadline.max(silence.since) - silence.since);
                 table.never_heard.note_silence(words, silence);
                 if wants_silences {

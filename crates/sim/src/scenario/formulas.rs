@@ -138,7 +138,6 @@ fn steps_of(path: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-
     use hbsim_base::units::Span;
 
     use super::*;
