@@ -569,6 +569,7 @@ fn the_limit_of_a_zero_allows_for_a_late_report_that_evicts_a_region() {
         (&format!("{run} {unbounded} --set=globals=2"), allowance, ""),
         (&format!("{run} --set=loss=0.001 --set=globals=2"), allowance, ""),
         (&format!("{run} --set=latency=100ms"), "No false positives", allowance),
+        (&format!("{run} --set=latency=100ms --set=globals=2"), "No false positives", allowance),
     ];
     check("late-report", &rows);
 }

@@ -102,13 +102,7 @@ fn region_that_one_verdict_evicts(scenario: &Scenario) -> Option<(u32, Span)> {
     let is_degraded = scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::Degrade(_)));
     let can_be_lost = scenario.network.can_lose_messages() || is_degraded;
     let latencies = scenario.network.deliveries().map(|link| link.latency.quantile(1.0));
-    let can_be_late = match scenario.topology_model().detection {
-        DetectionModel::Reports { interval, .. } => {
-            interval.seconds() + latencies.fold(0.0, f64::max) >= timeout.seconds()
-        }
-        // Nothing is known about the delay, for example because reports wait in a queue.
-        _ => true,
-    };
+    let can_be_late = hierarchy.can_report_be_late(latencies.fold(0.0, f64::max));
     (can_be_lost || can_be_late).then(|| (largest_region(scenario), timeout))
 }
 
