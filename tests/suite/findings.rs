@@ -134,7 +134,8 @@ fn a_sweep_of_a_rolling_restart_shows_how_many_verdicts_each_timeout_causes() {
 
     let answer = text(scenario, &format!("{sweep} --set also_show=['verdicts_per_run']"));
     assert!(answer.contains("verdicts") && !answer.contains("undetected"), "{answer}");
-    assert!(answer.contains("leaves out nodes that are back before the cluster"), "{answer}");
+    let unnoticed = "leaves out up to 100 % of the crashes, because the node is back before";
+    assert!(answer.contains(unnoticed), "{answer}");
 }
 
 #[test]

@@ -165,16 +165,16 @@ fn an_answer_says_whether_it_rests_on_a_sample() {
 
     // Each row has a command, and words that it only prints with a sample, and only without one.
     for (command, of_sample, of_all) in [
-        ("run -", "of 200 nodes: single nodes declare", ". Single nodes declare"),
-        ("run -", "down: a split brain.", "per run: a split brain."),
-        (no_majority, "The sample has no false positives", "A majority never agrees"),
-        (
-            &format!("run - {no_opinions}"),
-            "of 200 nodes: the sample has no false positives",
-            "No false positives",
-        ),
+        ("run -", "of 200 nodes: live nodes are declared", "Live nodes are declared"),
+        ("run -", "dead: a split brain.", "per run: a split brain."),
+        (no_majority, "of 200 nodes: no false positives", "No false positives"),
+        (&format!("run - {no_opinions}"), "of 200 nodes: no false positives", "No false positives"),
         (goal, "this goal needs topology.follow=all", "All goals are met."),
-        (&format!("{sweep} --format markdown"), "cannot measure a split", "split brain per run"),
+        (
+            &format!("{sweep} --format markdown"),
+            "follow=all gives exact counts and the time of a split",
+            "split brain per run",
+        ),
         (&format!("{sweep} --format csv"), "followed_nodes", "split_brain_s_per_run"),
         (&format!("why - {no_opinions}"), "only knows the", "error: run 0 has no wrong opinions"),
         (

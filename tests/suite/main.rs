@@ -3,6 +3,7 @@
 mod bad_input;
 mod cascades;
 mod causes;
+mod caveats;
 mod clients;
 mod command_line;
 #[cfg(unix)]

@@ -131,9 +131,9 @@ fn the_start_of_a_run_is_no_daily_rate() {
         assert_eq!(number("false_positives_per_day"), 0.0, "{protocol}");
 
         let answer = text(&scenario, &["run", "-"]);
-        let (headline, after) = answer.split_once("After that,").expect("two sentences");
-        assert!(headline.contains("At the start of a run"), "{answer}");
-        assert!(after.contains("there are no false positives in"), "{answer}");
+        let (headline, after) = answer.split_once("That leaves out").expect("two sentences");
+        assert!(headline.contains("No false positives in"), "{answer}");
+        assert!(after.contains("the start of a run, when the cluster marks"), "{answer}");
 
         let sweep = ["sweep", "-", "--sweep", "warmup=0s,5m"];
         let table = hbsim_with_input(&scenario, &sweep).stdout;

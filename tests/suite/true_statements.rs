@@ -488,17 +488,17 @@ fn an_answer_names_what_lowers_its_counts() {
     let rows = [
         ("run b.toml --set=warmup=30s", "10 runs of 120 s, including a warm-up of 30 s, with", ""),
         ("run b.toml", "10 runs of 120 s with", "warm-up"),
-        (&format!("{sweep} --set=loss=0.2 {two_crash}"), "up for as little as 80 % of the", ""),
+        (&format!("{sweep} --set=loss=0.2 {two_crash}"), "are not running for 20 % of the", ""),
         (
             &format!("compare b.toml --topologies=centralized,pull --set=loss=0.2 {two_crash}"),
-            "up for as little as 80 % of the",
+            "are not running for 20 % of the",
             "",
         ),
-        (&format!("{sweep} {two_crash}"), "0 means fewer than", "as little as"),
+        (&format!("{sweep} {two_crash}"), "0 means fewer than", "not running"),
         (
             &format!("{sweep} --set=loss=0.2 {two_crash} --set=faults.0.at=100s"),
             "packet loss",
-            "as little as",
+            "not running",
         ),
     ];
     check("lower-counts", &rows);
@@ -516,13 +516,13 @@ fn notes_state_their_facts_briefly() {
         ),
         (
             &format!("sweep b.toml --set=topology=gossip --sweep=timeout=8s,9s {split}"),
-            "During a split, hbsim counts both sides towards the majority",
-            "A wrong opinion is",
+            "hbsim counts a majority among all other live nodes, even across a split",
+            "",
         ),
         (
             &format!("sweep b.toml --set=topology=gossip --sweep=timeout=30s,40s {split}"),
             "A wrong opinion is",
-            "During a split",
+            "across a split",
         ),
         (
             &format!("run b.toml --set=faults=[{rare}]"),
@@ -545,7 +545,7 @@ fn the_ends_of_an_interval_and_the_notes_of_a_long_table_are_complete() {
         // Every node is silent for 3 s at the start.
         (
             "sweep b.toml --set=latency=4s --set=duration=20s --replications=1 --sweep=seed=1..210",
-            "In each setting, false positives before the first heartbeat",
+            ". False positives before the first heartbeat",
             "In 200 settings",
         ),
         (

@@ -21,6 +21,9 @@ const CORE_COLUMNS: &str = "scenario,topology,nodes,interval_s,timeout_s,seed,re
     false_positives_per_run_high,false_positives_per_day,false_positives_per_day_low,\
     false_positives_per_day_high,messages_per_s,messages_per_s_low,messages_per_s_high,\
     bytes_per_s,busiest_node_messages_per_s,finding";
+/// With a single incident, these core columns are only written on request.
+const PER_DAY: &str =
+    "false_positives_per_day,false_positives_per_day_low,false_positives_per_day_high,";
 
 /// With few events, a quantile or the time between events has no upper limit. The empty column of
 /// that end then comes with the lower one.
@@ -44,11 +47,7 @@ fn all_commands_have_the_core_columns_after_the_swept_keys_and_then_what_their_t
     for (command, keys, further) in [
         ("run first", "", &[quantiles][..]),
         ("run gc-pauses", "", &["main_cause", quantiles, downtime]),
-        (
-            "run split-brain --set sweep={}",
-            "",
-            &["main_cause", opinions, "wrong_opinions_per_day", downtime, split_brain],
-        ),
+        ("run split-brain --set sweep={}", "", &["main_cause", opinions, downtime, split_brain]),
         ("run split-brain", "case,", &["main_cause", opinions, split_brain]),
         ("run first --set faults=[]", "", &[]),
         ("run leader", "", &[quantiles, "wrong_opinions_per_day", downtime, leader]),
@@ -57,9 +56,11 @@ fn all_commands_have_the_core_columns_after_the_swept_keys_and_then_what_their_t
         ("sweep first --sweep interval=2s,3s --sweep seed=1,2", "", &[]),
     ] {
         let [main, all] = [table(command), table(&format!("{command} --all-columns"))];
+        let has_single_incident = command.contains("split-brain");
+        let core = CORE_COLUMNS.replace(PER_DAY, if has_single_incident { "" } else { PER_DAY });
         assert_eq!(
             main.columns.join(","),
-            keys.to_owned() + &[&[CORE_COLUMNS], further].concat().join(","),
+            keys.to_owned() + &[&[&core[..]], further].concat().join(","),
             "{command}"
         );
         assert!(all.columns.join(",").starts_with(&format!("{keys}{CORE_COLUMNS}")), "{command}");

@@ -38,7 +38,7 @@ fn all_formats_contain_the_same_result() {
     // The table has this note in its last sentence.
     assert_eq!(table.stderr, "");
     for output in [&csv, &json] {
-        assert!(output.stderr.contains("fewer than 10 runs"), "{}", output.stderr);
+        assert!(output.stderr.contains("Use --replications 10 or more"), "{}", output.stderr);
     }
 }
 

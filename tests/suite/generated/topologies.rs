@@ -1,11 +1,13 @@
 //! A comparison of topologies either says why it is impossible, or has rows that plain runs and
 //! sweeps repeat.
 
+use std::fs;
+
 use hbsim_test_support::generated::{Generated, for_each_scenario};
 use hbsim_test_support::slice::{is_exhaustive, slice};
 
 use crate::csv_table::CsvTable;
-use crate::program::hbsim_with_input;
+use crate::program::{hbsim_with_input, utf8};
 
 const AS_TABLE: [&str; 3] = ["--format", "csv", "--all-columns"];
 
@@ -101,12 +103,25 @@ fn assert_suggested_sweep_is_valid(text: &str, changes: &[&str]) {
     let mut compare = vec!["compare", "-", "--topologies", "pull"];
     compare.extend(changes.iter().flat_map(|change| ["--set", change]));
     let answer = hbsim_with_input(text, &compare).stdout.replace("\\\n", "");
-    let line = answer.lines().find_map(|line| line.trim().strip_prefix("hbsim "));
-    let words = shell_words(&line.expect("it names a sweep").replace("--report curves.svg", ""));
+    let Some(line) = answer.lines().find_map(|line| line.trim().strip_prefix("hbsim ")) else {
+        // Without a detected crash, the sweep would have no curves.
+        compare.extend(AS_TABLE);
+        let table = CsvTable::parse(&hbsim_with_input(text, &compare).stdout);
+        assert!(table.column("detected").iter().all(|count| *count == "0"), "{answer}");
+        return;
+    };
 
-    let sweep = Vec::from_iter(words.iter().map(String::as_str).filter(|word| !word.is_empty()));
+    let folder = tempfile::tempdir().expect("a folder");
+    let figure = folder.path().join("curves.svg");
+    let words = shell_words(line);
+    let mut sweep = Vec::new();
+    for word in words.iter().filter(|word| !word.is_empty()) {
+        sweep.push(if word == "curves.svg" { utf8(&figure) } else { word });
+    }
     let output = hbsim_with_input(text, &sweep);
     assert_eq!(output.code, Some(0), "{sweep:?}: {}", output.stderr);
+    let svg = fs::read_to_string(&figure).expect("a figure");
+    assert!(svg.contains("False positives against detection time"), "{sweep:?}");
 }
 
 /// Splits a command at the spaces outside of single quotes.

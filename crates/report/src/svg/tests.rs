@@ -251,20 +251,39 @@ fn every_value_has_a_tooltip() {
 }
 
 #[test]
-fn one_wide_interval_does_not_flatten_the_curve() {
-    for logarithmic in [false, true] {
-        let points = vec![[1.0, 1.0], [2.0, 10.0]];
-        let curve = Curve { points, band: vec![[1.0, 1e-6, 1e6]], ..Curve::default() };
-        let drawing = Drawing::Curves {
-            x: NumberAxis::default(),
-            y: NumberAxis { logarithmic, ..NumberAxis::default() },
-            curves: vec![curve],
-            vertical_lines: Vec::new(),
-        };
-        let svg = Chart::new("", "", "", drawing).to_inline_svg(800.0, "id");
+fn an_axis_has_room_for_the_whole_of_a_wide_interval() {
+    let [low, value, high] = [0.1, 10.0, 1000.0];
+    let band = |logarithmic| Drawing::Curves {
+        x: NumberAxis::default(),
+        y: NumberAxis { logarithmic, ..NumberAxis::default() },
+        curves: vec![Curve {
+            points: vec![[5.0, value], [6.0, value]],
+            band: vec![[5.0, low, high], [6.0, value, value]],
+            ..Curve::default()
+        }],
+        vertical_lines: Vec::new(),
+    };
+    let bar = Drawing::ErrorBars {
+        x: NumberAxis::default(),
+        bars: vec![ErrorBar {
+            name: "gossip".to_owned(),
+            group: String::new(),
+            value: Some(value),
+            text: String::new(),
+            finding: None,
+            low: Some(low),
+            high: Some(high),
+        }],
+    };
 
-        let heights = Vec::from_iter(elements(&svg).filter_map(|point| point.number("cy")));
-        assert!(heights[0] - heights[1] > 100.0, "the points are at {heights:?}");
+    for (case, drawing, ticks) in [
+        ("band", band(false), ["0", "1000"]),
+        ("logarithmic band", band(true), ["0.1", "1000"]),
+        ("bar", bar, ["0", "1000"]),
+    ] {
+        let svg = Chart::new("", "", "", drawing).to_inline_svg(800.0, "id");
+        let texts = Vec::from_iter(elements(&svg).map(|element| element.text));
+        assert!(ticks.iter().all(|tick| texts.contains(tick)), "{case}: {texts:?}");
     }
 }
 
