@@ -69,7 +69,7 @@ fn show_prints_the_original_file() {
 }
 
 #[test]
-fn a_built_in_scenario_with_a_file_can_be_copied_and_changed() {
+fn a_copy_of_a_built_in_scenario_with_measurements_gives_the_same_results() {
     let folder = scratch("measured-copy");
     let run =
         |name: &str| hbsim_in(&folder, &["run", name, "--replications", "1", "--format", "csv"]);

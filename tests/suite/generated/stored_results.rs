@@ -9,12 +9,10 @@ use hbsim_test_support::slice::{choose, slice};
 
 use crate::program::{ProgramOutput, command, run, scratch};
 
-/// The files that the options name. The scenario is in `home/lab`, so the first is private.
-const FILES: [(&str, &str); 4] = [
-    ("home/times.csv", "fast,slow\n1ms,300ms\n2ms,900ms\n"),
-    ("home/lab/times.csv", "fast,slow\n5ms,700ms\n"),
-    ("home/lab/office.toml", "name = 'office'\nloss = 0.2\nlatency = '40ms'"),
-    ("home/lab/ping.log", "64 bytes from a: seq=1 time=12 ms\n64 bytes from a: seq=2 time=9 ms"),
+/// The files that the options name.
+const FILES: [(&str, &str); 2] = [
+    ("lab/office.toml", "name = 'office'\nloss = 0.2\nlatency = '40ms'"),
+    ("lab/ping.log", "64 bytes from a: seq=1 time=12 ms\n64 bytes from a: seq=2 time=9 ms"),
 ];
 
 const OPTIONS: [&str; 12] = [
@@ -29,7 +27,7 @@ const OPTIONS: [&str; 12] = [
     "--set=topology=pull",
     "--set=detector=phi",
     "--set=cluster.regions={west=4,east=5}",
-    "--set=latency={kind='empirical',file='../times.csv',format='csv',column='slow'}",
+    "--set=latency={kind='empirical',values=['300ms','900ms']}",
 ];
 
 /// Each command, and the one that repeats it in the folder of its results.
@@ -43,8 +41,8 @@ const COMMANDS: [(&str, &str); 9] = [
     ("sweep s.toml --sweep=detector=misses,phi --set=threshold=2", "sweep scenario.toml"),
     ("sweep s.toml --set=sweep.cases={b={warmup='5s'},a={}}", "sweep scenario.toml"),
     (
-        "sweep s.toml --sweep=latency={kind='empirical',format='csv'} \
-         --sweep=latency.file=times.csv,../times.csv --sweep=latency.column=fast,slow",
+        "sweep s.toml --sweep=latency={kind='empirical'} \
+         --sweep=latency.values=['1ms','2ms'],['5ms','700ms']",
         "sweep scenario.toml",
     ),
 ];
@@ -59,9 +57,9 @@ fn hbsim_in(folder: &Path, line: &str) -> ProgramOutput {
 /// `None` if the options do not fit the scenario.
 fn answers(test: &str, scenario: &str, line: &str, again: &str) -> Option<[String; 2]> {
     let folder = scratch(&format!("stored-results/{test}"));
-    let lab = folder.join("home/lab");
+    let lab = folder.join("lab");
     fs::create_dir_all(&lab).expect("it can be created");
-    for (name, text) in FILES.into_iter().chain([("home/lab/s.toml", scenario)]) {
+    for (name, text) in FILES.into_iter().chain([("lab/s.toml", scenario)]) {
         fs::write(folder.join(name), text).expect("it can be written");
     }
     let first = hbsim_in(&lab, &format!("{line} --out=out --all"));
@@ -71,7 +69,7 @@ fn answers(test: &str, scenario: &str, line: &str, again: &str) -> Option<[Strin
 
     let moved = folder.join("moved");
     fs::rename(lab.join("out"), &moved).unwrap_or_else(|_| panic!("{line}: {}", first.stderr));
-    fs::remove_dir_all(folder.join("home")).expect("it can be deleted");
+    fs::remove_dir_all(lab).expect("it can be deleted");
     let stored = fs::read_to_string(moved.join("scenario.toml")).unwrap_or_default();
     let in_comment = stored.lines().next().unwrap_or_default().trim_start_matches("# hbsim ");
     let second = match again {
@@ -87,20 +85,22 @@ fn digest(answer: &str) -> &str {
 }
 
 fn check_generated(seeds: Vec<u64>) {
-    let are_valid = for_each_scenario(seeds, Generated::new, |generated| {
+    let trials = for_each_scenario(seeds, Generated::new, |generated| {
         let seed = generated.seed();
         let (command, again) = COMMANDS[seed as usize % COMMANDS.len()];
-        let line =
-            [vec![command], choose(seed, mix(seed) as usize % 4, OPTIONS)].concat().join(" ");
-        let Some([first, second]) = answers(&seed.to_string(), &generated.text(), &line, again)
-        else {
-            return false;
-        };
+        let parts = [vec![command], choose(seed, mix(seed) as usize % 4, OPTIONS)].concat();
+        let line = parts.join(" ");
+        let [first, second] = answers(&seed.to_string(), &generated.text(), &line, again)?;
         assert_eq!(digest(&first), digest(&second), "{line}");
-        true
+        Some(parts)
     });
-    let valid = are_valid.iter().filter(|is_valid| **is_valid).count();
-    assert!(2 * valid > are_valid.len(), "only {valid} of {} commands are valid", are_valid.len());
+
+    let valid = Vec::from_iter(trials.iter().flatten());
+    assert!(2 * valid.len() > trials.len(), "only {} of {} are valid", valid.len(), trials.len());
+    // What the program always refuses would test nothing.
+    for part in COMMANDS.map(|(command, _)| command).iter().chain(&OPTIONS) {
+        assert!(valid.iter().any(|parts| parts.contains(part)), "{part} is never valid");
+    }
 }
 
 #[test]
