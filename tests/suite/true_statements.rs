@@ -573,3 +573,10 @@ fn the_limit_of_a_zero_allows_for_a_late_report_that_evicts_a_region() {
     ];
     check("late-report", &rows);
 }
+
+#[test]
+fn a_detector_that_never_suspects_gets_an_answer() {
+    let crash = "--set=faults=[{kind='crash',nodes='n1',at='1m'}]";
+    let line = format!("run b.toml {crash} --set=detector=phi --set=threshold=1e30");
+    check("never-suspects", &[(&line, "The runs end before a crash can be detected.", "")]);
+}
