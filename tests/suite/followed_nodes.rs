@@ -171,6 +171,11 @@ fn an_answer_says_whether_it_rests_on_a_sample() {
         (&format!("run - {no_opinions}"), "of 200 nodes: no false positives", "No false positives"),
         (goal, "this goal needs topology.follow=all", "All goals are met."),
         (
+            "run - --set expect=[{metric='verdicts_per_run',below=1000}]",
+            "this goal needs topology.follow=all",
+            "All goals are met.",
+        ),
+        (
             &format!("{sweep} --format markdown"),
             "follow=all gives exact counts and the time of a split",
             "split brain per run",
