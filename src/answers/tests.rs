@@ -243,7 +243,7 @@ fn each_chart_gives_the_upper_limit_of_all_zeros_that_it_draws() {
         (&["timeout=2s,9s", "interval=500ms,1s"][..], "trade-off", "720 false positives per day"),
         (&["timeout=2s,9s", "interval=500ms,1s"], "heat-map", "720 false positives per day"),
         // This column has no intervals in the table.
-        (&["timeout=2s,9s", "also_show=[['flaps_per_run']]"], "results", "1 flaps per run"),
+        (&["timeout=2s,9s", "also_show=[['flaps_per_run']]"], "results", "1.0 flaps per run"),
         // The shorter runs come after the last row of the table.
         (&["duration=4m,2m", "timeout='2s..202s step 1s'"], "results", "360 to 720 false"),
     ] {

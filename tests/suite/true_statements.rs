@@ -580,3 +580,10 @@ fn a_detector_that_never_suspects_gets_an_answer() {
     let line = format!("run b.toml {crash} --set=detector=phi --set=threshold=1e30");
     check("never-suspects", &[(&line, "The runs end before a crash can be detected.", "")]);
 }
+
+#[test]
+fn an_upper_limit_of_one_fits_the_plural_that_follows() {
+    let line = "sweep b.toml --sweep=timeout=3s,5s --replications=3 \
+        --set=faults=[{kind='pause',nodes='n1',at='1m',for='3s'}]";
+    check("limit-of-one", &[(line, "0 means fewer than 1.0 false positives in", "")]);
+}
