@@ -15,6 +15,7 @@ use hbsim_sim::runner::{Plan, Row};
 use hbsim_sim::scenario::Parameter;
 
 use super::{ScenarioInput, Session};
+use crate::answers::setup::with_short_lists;
 use crate::answers::{TOO_LARGE, impossible_text, message_size_text};
 
 /// The cost of a simulation, and why it is too high, if it is.
@@ -162,6 +163,7 @@ fn table_of_cells(plan: &Plan) -> Result<ReportTable, Error> {
     let mut lines = Vec::new();
     let mut notes = Vec::new();
     for (labels, row) in plan.rows() {
+        let labels = Vec::from_iter(labels.iter().map(|label| with_short_lists(label)));
         let cell = match row {
             Row::Cell(cell) => cell,
             Row::Impossible(reason) => {

@@ -529,7 +529,7 @@ fn notes_state_their_facts_briefly() {
             "faults.2 and 2 other faults to",
             "faults.3 ",
         ),
-        ("run measured-network --all --replications=1", "values = \"177 values\"", ""),
+        ("run measured-network --all --replications=1", "values = [177 values]", ""),
     ];
     check("notes", &rows);
 }
@@ -586,4 +586,25 @@ fn an_upper_limit_of_one_fits_the_plural_that_follows() {
     let line = "sweep b.toml --sweep=timeout=3s,5s --replications=3 \
         --set=faults=[{kind='pause',nodes='n1',at='1m',for='3s'}]";
     check("limit-of-one", &[(line, "0 means fewer than 1.0 false positives in", "")]);
+}
+
+#[test]
+fn a_long_list_is_shortened_for_people_but_not_in_the_csv() {
+    let list_in = |unit: &str| {
+        let values = Vec::from_iter((1..=100).map(|number| format!("'{number}{unit}'")));
+        format!("[{}]", values.join(","))
+    };
+    let [slow, fast] = ["ms", "us"].map(list_in);
+    let set = format!("--set=latency={{kind='empirical',values={fast}}}");
+    let sweep = format!("sweep b.toml {set} --sweep=latency.values={slow}");
+    let rows: [(&str, _, _); _] = [
+        (&format!("run b.toml {set}"), "latency={kind='empirical',values=[100 values]}", "77us"),
+        (&format!("run b.toml {set} --all"), "values = [100 values]", "77us"),
+        (&format!("{sweep},{fast}"), "[100 values] #2", "77ms"),
+        (&format!("{sweep},['1ms']"), "[100 values]", "#1"),
+        (&format!("sweep b.toml {set} --sweep=latency.values=[{slow}]"), "[100 values].", "77ms"),
+        (&format!("{sweep},{fast} --dry-run"), "[100 values]", "77ms"),
+        (&format!("{sweep},{fast} --format=csv"), "77ms", "100 values"),
+    ];
+    check("long-list", &rows);
 }
