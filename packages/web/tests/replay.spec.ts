@@ -242,6 +242,27 @@ test("a lesson has a switch for its cases, and the link keeps the choice", async
   await expect(answer(page)).toContainText("2 times");
 });
 
+for (const [scenario, suggestion, name] of [
+  ["split-brain", "topology.quorum=2", "quorum of 3"],
+  ["fencing", "actions=", "with fencing"],
+  ["github-2018", "detector.timeout=45s", "what happened"],
+]) {
+  test(`in ${scenario}, the button of a case takes back a suggestion that overrules it`, async ({ page }) => {
+    await open(page, `#/explore?scenario=${scenario}&case=${name}`);
+    const button = page.getByRole("button", { name, exact: true });
+    await expect(button).toHaveAttribute("aria-pressed", "true");
+    const answerOfCase = await answer(page).innerText();
+
+    await page.locator(".notes button", { hasText: suggestion }).click();
+    await expect(answer(page)).not.toHaveText(answerOfCase, { useInnerText: true });
+    await expect(page.locator(".cases [aria-pressed=true]")).toHaveCount(0);
+
+    await button.click();
+    await expect(button).toHaveAttribute("aria-pressed", "true");
+    await expect(answer(page)).toHaveText(answerOfCase, { useInnerText: true });
+  });
+}
+
 test("no button of a built-in scenario gives an error", async ({ page }) => {
   test.slow();
   await open(page, "#/explore");
