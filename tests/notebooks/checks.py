@@ -136,6 +136,8 @@ def choosing_a_timeout(lesson: SimpleNamespace) -> None:
     expect(lesson.per_week(1.4, 7), about=0.064, within=0.001)
     expect(7 * 24 * 3600, about=604_800)
     expect(9.9 / 7, about=1.41, within=0.01)
+    for losses, interval in lesson.longest_intervals.items():
+        assert round(losses * interval, 2) <= 9.9 < losses * (interval + 0.01)
 
     counts = lesson.counts.set_index("interval_s")
     counts["at_least"] = counts.false_positives_per_day_low * 7
