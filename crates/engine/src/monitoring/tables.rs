@@ -138,8 +138,13 @@ impl<D: Detector> Tables<D> {
         let counts_from = observers.counts_from(observer, sent, now);
         let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started: sent };
 
-        let mut earliest =
-            self.deadlines.heartbeats_received(observers, observer, subjects, arrival);
+        let mut earliest = self.deadlines.heartbeats_received(
+            observers,
+            observer,
+            subjects,
+            self.max_heartbeats,
+            arrival,
+        );
         if !self.by_observer[observer].trusted.contains_all(subjects) {
             earliest =
                 self.heartbeats_from_untrusted(observers, observer, subjects, arrival, earliest);
@@ -513,7 +518,7 @@ impl<D: Detector> Tables<D> {
         entry: usize,
         now: Time,
     ) -> Option<Time> {
-        let deadline = self.deadlines.restart(observers, observer, entry, now);
+        let deadline = self.deadlines.restart(observers, observer, entry, self.max_heartbeats, now);
         self.schedule_check(observers, observer, deadline, now)
     }
 }
