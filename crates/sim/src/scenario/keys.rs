@@ -104,7 +104,13 @@ pub(super) fn explain_unknown_key(error: &mut Diagnostic, document: &Document) {
     // The key may belong to another kind of the same table.
     let in_this_table =
         nearest_keys(|key| key.table == declared_table && key.declaration.name == name);
-    let mut kinds = Vec::from_iter(in_this_table.iter().filter_map(|key| key.kind));
+    let mut kinds = Vec::new();
+    // A table such as `for` is declared once for each kind of fault that has it.
+    for kind in in_this_table.iter().filter_map(|key| key.kind) {
+        if !kinds.contains(&kind) {
+            kinds.push(kind);
+        }
+    }
     if table == "topology" {
         for protocol in &document.added_kinds {
             if protocol.keys.contains(&name) {
