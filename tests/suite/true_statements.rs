@@ -495,6 +495,15 @@ fn an_answer_names_what_lowers_its_counts() {
             "",
         ),
         (&format!("{sweep} {two_crash}"), "0 means fewer than", "not running"),
+        // In the second row, nodes are down for longer, but there is no false positive.
+        (
+            &format!(
+                "sweep b.toml {two_crash} --set=faults.1={{kind='pause',nodes='n2',at='90s',for='9s'}} \
+                 --sweep=faults.0.nodes=n0..n1,n0..n3"
+            ),
+            "In some runs, nodes are not running for 20 % of the",
+            "up to",
+        ),
         (
             &format!("{sweep} --set=loss=0.2 {two_crash} --set=faults.0.at=100s"),
             "packet loss",
