@@ -14,7 +14,7 @@ pub struct Assignment {
     /// `session.timeout.ms`.
     pub key: String,
     /// A TOML value, in which a string needs no quotes: `2s`. Values to try are written as `1s,2s`
-    /// or `1s..5s`.
+    /// or `1s..5s step 1s`.
     pub value: String,
 }
 
