@@ -6,6 +6,7 @@
 //! There is no estimate of the time, because the beginning of a run says little about the rest.
 //! The progress bar measures it instead.
 
+use hbsim_base::config::with_short_lists;
 use hbsim_base::error::Error;
 use hbsim_base::units::{counted, format_bytes, format_number, precise_number};
 use hbsim_report::{Block, DataTable, Report, ReportTable};
@@ -15,7 +16,6 @@ use hbsim_sim::runner::{Plan, Row};
 use hbsim_sim::scenario::Parameter;
 
 use super::{ScenarioInput, Session};
-use crate::answers::setup::with_short_lists;
 use crate::answers::{TOO_LARGE, impossible_text, message_size_text};
 
 /// The cost of a simulation, and why it is too high, if it is.

@@ -616,4 +616,12 @@ fn a_long_list_is_shortened_for_people_but_not_in_the_csv() {
         (&format!("{sweep},{fast} --format=csv"), "77ms", "100 values"),
     ];
     check("long-list", &rows);
+
+    // A warning and an error that name a cell.
+    let folder = folder_with_scenario("long-list");
+    for options in ["--sweep=timeout=500ms,5s --dry-run", "--sweep=loss=0,2"] {
+        let line = format!("{sweep},{fast} {options}");
+        let output = run(command(&Vec::from_iter(line.split(' '))).current_dir(&folder));
+        assert!(output.stderr.contains("[100 values]"), "{options}: {}", output.stderr);
+    }
 }

@@ -80,6 +80,25 @@ fn quoted(text: &str) -> String {
     format!("\"{escaped}\"")
 }
 
+/// Shortens each long list in a TOML value, such as measured durations, to `[1000 values]`.
+pub fn with_short_lists(text: &str) -> String {
+    /// About two lines.
+    const MOST_ITEMS: usize = 16;
+
+    let mut short = String::new();
+    for piece in text.split_inclusive(']') {
+        let (before, list) = piece.rsplit_once('[').unwrap_or((piece, ""));
+        let items = list.trim_end_matches([']', ',', ' ', '\n']).split(',').count();
+        let has_tables = list.contains('{');
+        if items > MOST_ITEMS && !has_tables {
+            short += &format!("{before}[{items} values]");
+        } else {
+            short += piece;
+        }
+    }
+    short
+}
+
 #[cfg(test)]
 mod tests {
     use crate::config::Document;
