@@ -625,3 +625,11 @@ fn a_long_list_is_shortened_for_people_but_not_in_the_csv() {
         assert!(output.stderr.contains("[100 values]"), "{options}: {}", output.stderr);
     }
 }
+
+#[test]
+fn a_dropped_key_is_not_blamed_on_the_topology_if_the_detector_is_new_too() {
+    let folder = folder_with_scenario("dropped-key");
+    let warnings =
+        hbsim_in(&folder, "check b.toml --set=topology=gossip --set=detector=phi").stderr;
+    assert!(warnings.contains("for gossip with phi: dropped detector.timeout"), "{warnings}");
+}
