@@ -288,8 +288,8 @@ fn is_missed(crash: &CrashRecord, run: &RunRecord, slowest_detection: Span) -> b
     } else if crash.restarted.is_some() {
         by_settings.times(MARGIN)
     } else {
-        // The end of the run may have cut off a detection as slow as any other. `clamp` would panic
-        // if the settings never detect a crash, because a product ends at the longest span.
+        // The end of the run may have cut off a detection as slow as any other. This is no `clamp`,
+        // because `times` stops at the longest span, and `by_settings` can be longer than that.
         slowest_detection.min(by_settings.times(LARGEST_MARGIN)).max(by_settings)
     };
     crash.length(run.outcome.end) > long_enough
