@@ -1,6 +1,7 @@
 //! In random scenarios, the engine keeps its invariants, and every shortcut answers to the plain
 //! engine.
 
+mod crash_loops;
 mod definitions;
 mod invariants;
 mod judge;
