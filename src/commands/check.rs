@@ -61,13 +61,14 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
         // What its code sends and remembers is not known, so the data table has empty cells.
         data_row = Default::default();
     } else {
-        let per_pair = format_bytes(cost.pair_bytes);
-        let pairs = format_number(cost.pairs);
-        lines.extend([
-            ("messages per run", format_number(cost.messages)),
-            ("memory per run", format_bytes(cost.memory_bytes)),
-            ("memory per pair", format!("{per_pair} for each of {pairs} pairs")),
-        ]);
+        lines.push(("messages per run", format_number(cost.messages)));
+        lines.push(("memory per run", format_bytes(cost.memory_bytes)));
+        // SWIM detects failures itself, so no detector remembers pairs of nodes.
+        if cost.pairs > 0.0 {
+            let per_pair = format_bytes(cost.pair_bytes);
+            let pairs = format_number(cost.pairs);
+            lines.push(("memory per pair", format!("{per_pair} for each of {pairs} pairs")));
+        }
     }
 
     if let Some(text) = message_size_text(&scenario) {
