@@ -267,9 +267,12 @@ fn numbers_per_day_only_repeat_a_fault_that_has_a_part_in_them() {
     let folder = Folder::new("repeated");
     let outvoted = "--set monitors=3 --set quorum=2 \
         --set faults.1={kind='partition',isolate='m0',at='30s',for='20s'}";
+    let rolling = "--set faults.1.nodes=n0..n3 --set faults.1.stagger=20s";
     for (changes, is_repeated) in [
         (format!("{PAUSE} --show false_positives_per_day"), true),
         (format!("{outvoted} --show wrong_opinions_per_day"), true),
+        // Only its first node is paused in the warm-up.
+        (format!("{PAUSE} --show false_positives_per_day --set warmup=1m {rolling}"), true),
         (format!("{PAUSE} --show false_positives_per_day --set timeout=30s"), false),
         (format!("{PAUSE} --show false_positives_per_day --set warmup=1m --set loss=0.3"), false),
     ] {
@@ -289,6 +292,11 @@ fn a_single_fault_that_is_over_in_the_warm_up_causes_a_warning() {
             "kind='slow',nodes='m0',added_delay='1s',at='9s',for={kind='exponential',mean='1s'}",
             true,
         ),
+        ("kind='hang',nodes='n3',at='30s',for='20s'", true),
+        // The warm-up hides these in most runs, or at some of their nodes.
+        ("kind='pause',nodes='n3',at={between=['0s','1m']},for='20s'", true),
+        ("kind='pause',nodes='n3',at='30s',for={kind='exponential',mean='20s'}", true),
+        ("kind='pause',nodes='n0..n3',at='30s',stagger='20s',for='20s'", true),
         // Its false positive lasts into the measured time, and so is counted.
         ("kind='pause',nodes='n3',at='50s',for='20s'", false),
         ("kind='pause',nodes='n3',at='60s',for='20s'", false),
@@ -301,7 +309,8 @@ fn a_single_fault_that_is_over_in_the_warm_up_causes_a_warning() {
         let scenario = format!("plain.toml --set warmup=1m --set faults.1={{{fault}}}");
         for line in [format!("run {scenario}"), format!("sweep {scenario} --sweep seed=1,2")] {
             let stderr = folder.hbsim(&line).stderr;
-            let warnings = stderr.matches("in faults.1 happens during the warm-up of 1m").count();
+            let warnings =
+                stderr.matches("in faults.1 can happen during the warm-up of 1m").count();
             assert_eq!(warnings, usize::from(is_hidden), "{line}: {stderr}");
         }
     }
@@ -329,6 +338,10 @@ fn with_a_single_incident_the_csv_only_has_the_columns_per_day_on_request() {
         (format!("{PAUSE} --set faults.1.every=40s"), true),
         (PAUSE.to_owned(), false),
         (EVEN_SPLIT.to_owned(), false),
+        // A member that fails for good is no incident, but a restart or a failed observer is one.
+        ("--set faults.0.kind=hang".to_owned(), true),
+        ("--set faults.0={kind='crash',nodes='all',at='9s',stagger='8s',for='2s'}".into(), false),
+        ("--set faults.0.nodes=m0".to_owned(), false),
         (format!("{PAUSE} --show false_positives"), false),
         (format!("{PAUSE} --show false_positives_per_day"), true),
         (format!("{PAUSE} {goal}"), true),
@@ -370,26 +383,32 @@ fn the_csv_has_the_unnoticed_crashes_if_they_are_many() {
 #[test]
 fn the_subtitle_names_the_settings_that_are_fixed_and_the_intervals_that_are_drawn() {
     let folder = Folder::new("subtitle");
-    let both = "The interval is 1 s, and the timeout 3 s.";
+    let both = "the interval 1 s and the timeout 3 s.";
     let elections = "--set topology=leader --set election_timeout=['4s','8s'] \
         --set evict_followers=true";
     for (line, subtitle) in [
-        ("run plain.toml".to_owned(), format!("packet loss. {both}")),
+        ("run plain.toml".to_owned(), format!("loss. The topology is centralized, {both}")),
         ("sweep plain.toml --sweep nodes=10,20".to_owned(), format!("{both} Bands show 95 %")),
-        ("compare plain.toml --topologies pull".to_owned(), format!("{both} Lines show 95 %")),
-        ("sweep plain.toml --sweep timeout=3s,5s".to_owned(), "The interval is 1 s. Bands".into()),
-        ("sweep plain.toml --sweep interval=1s,2s".to_owned(), "loss. The timeout is 3 s.".into()),
         (
-            "sweep plain.toml --sweep interval=1s,2s --sweep timeout=3s,5s".to_owned(),
-            "packet loss. Bands show".into(),
+            "compare plain.toml --topologies pull".to_owned(),
+            "loss. The interval is 1 s and the timeout 3 s. Lines show 95 %".into(),
+        ),
+        ("sweep plain.toml --sweep timeout=3s,5s".to_owned(), "the interval 1 s. Bands".into()),
+        (
+            "sweep plain.toml --sweep interval=1s,2s".to_owned(),
+            "centralized and the timeout 3 s.".into(),
         ),
         (
-            "sweep plain.toml --set detector=phi --sweep nodes=10,20".to_owned(),
-            "The interval is 1 s. Bands".into(),
+            "sweep plain.toml --sweep interval=1s,2s --sweep timeout=3s,5s".to_owned(),
+            "packet loss. The topology is centralized. Bands show".into(),
+        ),
+        (
+            "sweep plain.toml --set topology=gossip --set detector=phi --sweep nodes=10,20".into(),
+            "The topology is gossip, the detector phi and the interval 1 s. Bands".into(),
         ),
         (
             format!("sweep plain.toml {elections} --sweep detector.timeout=3s,5s"),
-            "The interval is 1 s. Bands".into(),
+            "The topology is leader and the interval 1 s. Bands".into(),
         ),
         (
             "sweep plain.toml --sweep nodes=10,20 --replications 1".to_owned(),
@@ -418,15 +437,72 @@ fn an_empty_trade_off_is_a_sentence() {
 }
 
 #[test]
-fn a_comparison_of_topologies_only_suggests_a_trade_off_if_it_has_detected_a_crash() {
+fn a_comparison_of_topologies_only_suggests_a_trade_off_that_has_curves() {
     let folder = Folder::new("suggestion");
-    for (timeout, is_detected) in [("3s", true), ("100s", false)] {
-        let line = format!("compare plain.toml --topologies pull --set timeout={timeout}");
-        let answer = folder.hbsim(&line).stdout;
-        assert_eq!(
-            answer.contains("--report curves.svg --chart trade-off"),
-            is_detected,
-            "{answer}"
-        );
+    for (changes, has_curves) in [
+        ("--set loss=0.3", true),
+        ("--set loss=0", false),
+        ("--set timeout=100s --set faults.1={kind='pause',nodes='n0',at='5s',for='110s'}", false),
+    ] {
+        let answer =
+            folder.hbsim(&format!("compare plain.toml --topologies pull {changes}")).stdout;
+        let is_suggested = answer.contains("--report curves.svg --chart trade-off");
+        assert_eq!(is_suggested, has_curves, "{changes}: {answer}");
+    }
+}
+
+#[test]
+fn settings_that_would_share_a_place_on_the_axis_get_bars() {
+    let folder = Folder::new("ranges");
+    let sweep = "sweep plain.toml --set topology=leader --set faults.0.nodes=leader";
+    for (ranges, shapes) in [
+        ("['4s','5s'],['4s','8s']", "Lines show 95 %"),
+        ("['4s','5s'],['6s','8s']", "Bands show 95 %"),
+    ] {
+        let figure = folder.figure(&format!("{sweep} --sweep election_timeout={ranges}"));
+        assert!(figure.contains(shapes), "{ranges}: {figure}");
+    }
+}
+
+#[test]
+fn a_bar_without_a_value_says_so() {
+    let figure = Folder::new("no-value").figure("compare etcd-lease redis-sentinel");
+    assert!(figure.contains("no value"), "{figure}");
+}
+
+#[test]
+fn a_single_run_has_no_caveat_on_an_upper_limit_that_it_does_not_print() {
+    let folder = Folder::new("single-run");
+    let line = "run plain.toml --nodes 100 \
+        --set faults.1={kind='partition',isolate='all',mtbf='2h',for='6s'}";
+    for (runs, has_limit) in [(1, false), (2, true)] {
+        let answer = folder.hbsim(&format!("{line} --replications {runs}")).stdout;
+        assert_eq!(answer.contains("The upper limit"), has_limit, "{answer}");
+    }
+}
+
+#[test]
+fn a_table_that_leaves_out_the_crashes_of_a_rolling_restart_says_how_to_count_its_verdicts() {
+    let folder = Folder::new("rolling");
+    let sweep = "sweep plain.toml --sweep timeout=2s,9s \
+        --set faults.0={kind='crash',nodes='all',at='20s',stagger='8s',for='2.5s'}";
+    let answer = folder.hbsim(sweep).stdout;
+    assert!(
+        answer.contains("--show verdicts counts all nodes that are declared dead."),
+        "{answer}"
+    );
+    assert!(folder.hbsim(&format!("{sweep} --show verdicts")).stdout.contains(" 2s 10"));
+}
+
+#[test]
+fn a_timeout_below_the_interval_is_the_cause_of_its_false_positives() {
+    let folder = Folder::new("short-timeout");
+    for (changes, cause) in [
+        ("--set interval=2s --set timeout=1s", "because of too short a timeout"),
+        ("--set latency={kind='exponential',mean='1s'}", "because of late heartbeats"),
+        ("--set topology=gossip --set timeout=1s", "because of heartbeats that spread too slowly"),
+    ] {
+        let answer = folder.hbsim(&format!("run plain.toml {changes}")).stdout;
+        assert!(answer.contains(cause), "{changes}: {answer}");
     }
 }

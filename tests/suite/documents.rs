@@ -43,11 +43,12 @@ use code_block::{CodeBlock, Command, Page};
 use command_folder::{CommandFolder, OutputCache};
 
 /// The start of each command that is not run, and the reason.
-const NOT_RUN: [(&str, &str); 15] = [
+const NOT_RUN: [(&str, &str); 16] = [
     ("packages/web/", "a step of .ci/web"),
     ("HBSIM_PLAYGROUND=", "needs the page, which .ci/web builds"),
     (".ci/", "runs this test, or takes many minutes"),
     ("python3 notebooks/start.py", "a step of .ci/notebooks"),
+    ("rsvg-convert", "needs librsvg, with which .ci/web tests the charts"),
     ("cargo install", "changes the machine"),
     ("pip install", "a step of .ci/python"),
     ("hbsim run peers --set 'topology={kind=\"ring\"", "contributing.rs runs it"),

@@ -86,7 +86,8 @@ fn compare(generated: &Generated) -> bool {
 #[test]
 fn the_suggested_sweep_replaces_the_options_that_it_sweeps() {
     let text = "duration = '1m'\ncluster.nodes = 4\ntopology.kind = 'centralized'
-        detector = { kind = 'timeout', timeout = '5s' }";
+        detector = { kind = 'timeout', timeout = '5s' }
+        faults = [{ kind = 'pause', nodes = 'n0', at = '5s', for = '15s' }]";
     for changes in [
         &["topology=gossip"][..],
         &["topology={kind=\"gossip\",fanout=2}"],
@@ -95,20 +96,22 @@ fn the_suggested_sweep_replaces_the_options_that_it_sweeps() {
         &["detector=phi", "threshold=5"],
         &["detector={kind=\"misses\",misses=3}"],
     ] {
-        assert_suggested_sweep_is_valid(text, changes);
+        assert!(assert_suggested_sweep_is_valid(text, changes), "{changes:?}");
     }
 }
 
-fn assert_suggested_sweep_is_valid(text: &str, changes: &[&str]) {
+/// Returns whether a sweep is suggested.
+fn assert_suggested_sweep_is_valid(text: &str, changes: &[&str]) -> bool {
     let mut compare = vec!["compare", "-", "--topologies", "pull"];
     compare.extend(changes.iter().flat_map(|change| ["--set", change]));
     let answer = hbsim_with_input(text, &compare).stdout.replace("\\\n", "");
     let Some(line) = answer.lines().find_map(|line| line.trim().strip_prefix("hbsim ")) else {
-        // Without a detected crash, the sweep would have no curves.
+        // Without a detected crash or a false positive, the sweep may have no curves.
         compare.extend(AS_TABLE);
         let table = CsvTable::parse(&hbsim_with_input(text, &compare).stdout);
-        assert!(table.column("detected").iter().all(|count| *count == "0"), "{answer}");
-        return;
+        let has_none = |column| table.column(column).iter().all(|count| *count == "0");
+        assert!(has_none("detected") || has_none("false_positives"), "{answer}");
+        return false;
     };
 
     let folder = tempfile::tempdir().expect("a folder");
@@ -121,7 +124,9 @@ fn assert_suggested_sweep_is_valid(text: &str, changes: &[&str]) {
     let output = hbsim_with_input(text, &sweep);
     assert_eq!(output.code, Some(0), "{sweep:?}: {}", output.stderr);
     let svg = fs::read_to_string(&figure).expect("a figure");
-    assert!(svg.contains("False positives against detection time"), "{sweep:?}");
+    // Only the points of curves have tooltips. The title is also there if the figure is empty.
+    assert!(svg.contains("class=\"tip\""), "{sweep:?}");
+    true
 }
 
 /// Splits a command at the spaces outside of single quotes.

@@ -234,6 +234,28 @@ fn a_name_cannot_become_markup() {
     }
 }
 
+/// Programs for slides would draw the stroke of a text over its letters.
+#[test]
+fn a_halo_is_a_copy_below_its_text_in_a_file_but_not_in_a_page() {
+    let is_text = |element: &Element<'_>| element.tag.starts_with("text ");
+    let mut halos = 0;
+    for chart in charts("a", &[2.0, 3.0], 3, &NumberAxis::default()) {
+        let file = chart.to_svg();
+        let texts = Vec::from_iter(elements(&file).filter(is_text));
+        for (position, text) in texts.iter().enumerate() {
+            if text.attribute("stroke").is_some() {
+                let above = &texts[position + 1];
+                assert_eq!((above.text, above.attribute("stroke")), (text.text, None));
+                halos += 1;
+            }
+        }
+
+        let page = chart.to_inline_svg(860.0, "id");
+        assert!(elements(&page).filter(is_text).all(|text| text.attribute("fill").is_some()));
+    }
+    assert!(halos > 0);
+}
+
 #[test]
 fn every_value_has_a_tooltip() {
     for chart in charts("a", &[2.0, 3.0], 3, &NumberAxis::default()) {
