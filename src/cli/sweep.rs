@@ -31,7 +31,7 @@ pub(super) struct SweepArguments {
     #[arg(long, value_name = "I/N", requires = "out", conflicts_with_all = ["report", "show", "chart", "title"])]
     shard: Option<Shard>,
     /// Only check DIR, and print the whole sweep as JSON, for hbsim shard
-    #[arg(long, hide = true)]
+    #[arg(long, hide = true, hide_short_help = true)]
     print_request: bool,
 }
 

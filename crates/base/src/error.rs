@@ -10,7 +10,7 @@ use serde::Serialize;
 
 pub(crate) use diagnostic::SourceFile;
 pub use diagnostic::{
-    Diagnostic, Diagnostics, Misfit, MisfitCause, SourceLocation, printable, truncated,
+    Diagnostic, Diagnostics, Misfit, MisfitCause, SourceLocation, WrongName, printable, truncated,
     without_control_chars,
 };
 
@@ -115,6 +115,13 @@ impl Error {
     /// Adds what to write instead to the first diagnostic.
     pub fn with_help(mut self, help: impl Into<String>) -> Error {
         self.diagnostics[0].help = Some(help.into());
+        self
+    }
+
+    /// Improves the diagnostics that are printed. Further ones are only counted.
+    #[doc(hidden)]
+    pub fn with_revised_diagnostics(mut self, revise: impl FnMut(&mut Diagnostic)) -> Error {
+        self.diagnostics.iter_mut().take(diagnostic::MAX_PRINTED).for_each(revise);
         self
     }
 

@@ -6,6 +6,7 @@ pub mod generated;
 pub mod runs;
 pub mod slice;
 pub mod snapshots;
+pub mod typos;
 
 use std::fs;
 use std::path::Path;
