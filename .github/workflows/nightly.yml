@@ -24,10 +24,13 @@ jobs:
           - --exhaustive claims browser book theory libraries schema
           - --exhaustive measurements fuzz advisories
           - --exhaustive benchmarks
+          - --exhaustive windows
     steps:
       - uses: actions/checkout@v5
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo apt-get update && sudo apt-get install --yes parallel
+      - run: sudo apt-get install --yes --no-install-recommends gcc-mingw-w64-x86-64 wine wine64
+        if: contains(matrix.arguments, 'windows')
       # One test mounts a small disk in a namespace of its own.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/all ${{ matrix.arguments }}
