@@ -1,4 +1,4 @@
-//! Prints the same as `hbsim tune kafka-consumer --detect '< 90s' --survive 'pause 60s'`.
+//! Prints the same as `hbsim tune kafka-consumer --detect "< 90s" --survive "pause 60s"`.
 
 use hbsim::{Error, Request, ScenarioInput, Session};
 

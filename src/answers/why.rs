@@ -38,7 +38,7 @@ use context::{IncidentContext, concerns_pair};
 use diagram::Diagram;
 pub(crate) use evidence::{Case, Evidence};
 use packets::packets_in;
-use report::{IncidentEvent, IncidentReport, Suggestion};
+use report::{IncidentEvent, IncidentReport};
 
 /// The maximum number of lines of events.
 const MAX_EVENT_LINES: usize = 60;

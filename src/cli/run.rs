@@ -50,7 +50,7 @@ pub(super) fn run(arguments: &RunArguments, session: &Session) -> Result<Status,
         let reason = "--traffic and the charts of one run only take the first case, so the goals \
             of the others would not be checked";
         return Err(Error::invalid(reason)
-            .with_help("leave that option out, or remove the cases with --set 'sweep={}'"));
+            .with_help("leave that option out, or remove the cases with --set \"sweep={}\""));
     }
     let job = if scenario.has_only_cases() && !needs_one_scenario {
         Job::run_of_cases(scenario, session)?

@@ -14,11 +14,11 @@ use crate::commands::{Job, Request, Session};
 pub(super) struct SweepArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,
-    /// Values of a key: interval=1s,2s,5s, or 'timeout=1s..10s log 5'; can be repeated [default:
+    /// Values of a key: interval=1s,2s,5s, or "timeout=1s..10s log 5"; can be repeated [default:
     /// the sweep of the file, or else intervals and timeouts around its own]
     #[arg(long = "sweep", value_name = "PATH=VALUES")]
     sweeps: Vec<String>,
-    /// Only simulate settings that match this condition: 'timeout >= 2 * interval';
+    /// Only simulate settings that match this condition: "timeout >= 2 * interval";
     /// can be repeated
     #[arg(long = "where", value_name = "CONDITION")]
     filters: Vec<String>,

@@ -21,12 +21,12 @@ use crate::commands::{DetectionGoal, Job, Request, Session, SurvivalGoal};
 pub(super) struct TuneArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,
-    /// How soon a crash must be detected: '< 30s' (in 99 % of the cases), 'mean < 5s', 'p999 < 1m'
+    /// How soon a crash must be detected: "< 30s" (in 99 % of the cases), "mean < 5s", "p999 < 1m"
     #[arg(long, value_name = "GOAL")]
     detect: Option<DetectionGoal>,
-    /// A fault of one node that must do no harm: 60s, or only 'stall 7m' (the application),
-    /// 'pause 30s' (the whole process), 'outage 10s' (the network), 'slow 3s' (every round trip)
-    /// or 'start 45s' (a slow start)
+    /// A fault of one node that must do no harm: 60s, or only "stall 7m" (the application),
+    /// "pause 30s" (the whole process), "outage 10s" (the network), "slow 3s" (every round trip)
+    /// or "start 45s" (a slow start)
     #[arg(long, value_name = "GOAL")]
     survive: Option<SurvivalGoal>,
     #[command(flatten)]

@@ -36,7 +36,8 @@ fn built_in_scenarios_give_the_stored_results_and_reports_of_80_columns() {
         let output = hbsim(&arguments);
         // With so few runs, an [[expect]] may not be met.
         assert!(matches!(output.code, Some(0 | 1)), "{name}: {:?} {}", output.code, output.stderr);
-        for line in output.stdout.lines() {
+        // A command stays in one line, because the shells differ in how they continue one.
+        for line in output.stdout.lines().filter(|line| !line.starts_with("hbsim ")) {
             assert!(line.chars().count() <= 80, "{name}: {} columns\n{line}", line.chars().count());
         }
         for row in CsvTable::read(&results, "summary.csv").rows() {

@@ -29,6 +29,7 @@ mod omissions;
 mod one_event;
 mod outages;
 mod own_protocols;
+mod portability;
 mod program;
 mod real_servers;
 mod recommendations;

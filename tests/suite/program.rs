@@ -130,3 +130,18 @@ pub(crate) fn with_limits(arguments: &[&str]) -> Command {
 pub(crate) fn with_limits(arguments: &[&str]) -> Command {
     command(arguments)
 }
+
+/// Splits a command that hbsim suggests into its words, as a shell does.
+pub(crate) fn shell_words(command: &str) -> Vec<String> {
+    let mut words = vec![String::new()];
+    let mut open_quote = None;
+    for character in command.chars() {
+        match (open_quote, character) {
+            (None, '"' | '\'') => open_quote = Some(character),
+            (Some(quote), _) if quote == character => open_quote = None,
+            (None, ' ') => words.push(String::new()),
+            _ => words.last_mut().expect("there is a word").push(character),
+        }
+    }
+    words
+}

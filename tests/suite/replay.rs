@@ -32,7 +32,7 @@ fn its_command_gives_the_same_digest() {
     for name in ["game", "gc-pauses", "swim", "isolated-leader", "fencing"] {
         let (report, recording) = replay(built_in(name).set("seed", 7));
         let words: Vec<&str> =
-            report.command.split(' ').skip(1).map(|word| word.trim_matches('\'')).collect();
+            report.command.split(' ').skip(1).map(|word| word.trim_matches('"')).collect();
         assert!(
             hbsim_ok(&[&words[..], &["--all"]].concat())
                 .stdout

@@ -11,6 +11,8 @@ from hbsim._program import follow
         ("hbsim run a.toml --resume --out a/results", 'out="a/results"'),
         ("hbsim run 'a --out b' --out 'my results'", 'out="my results"'),
         ("hbsim run a.toml --out 'a --out b'", 'out="a --out b"'),
+        ('hbsim run "a --out b" --out "my results"', 'out="my results"'),
+        ('hbsim run a.toml --out "it\'s --out b"', 'out="it\'s --out b"'),
         (r"hbsim run a.toml --out 'Zoë'\''s'", 'out="Zoë\'s"'),
         (r"hbsim run a.toml --out 'C:\new'", r'out="C:\\new"'),
     ],

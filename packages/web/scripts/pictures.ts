@@ -83,7 +83,7 @@ for (const colorScheme of ["light", "dark"] as const) {
   await sheet.screenshot({ path: join(PICTURES, `report-${colorScheme}.png`) });
 }
 
-const readme = readFileSync("../../README.md", "utf8").replaceAll("\\\n", "");
+const readme = readFileSync("../../README.md", "utf8");
 writeFileSync(join(frames, "cluster.toml"), /```toml\n(.*?)```/s.exec(readme)?.[1] ?? "");
 for (const [, command = "", chart = ""] of readme.matchAll(/^\$ hbsim (.* --report (\S+))$/gm)) {
   hbsim(command);

@@ -161,7 +161,7 @@ for (const values of [
       expect([longer, 2 * mean - longer], command).toContainEqual(expect.closeTo(detection ?? Number.NaN, 1));
       expect([Number(facts[0] === "never"), wrong], command).toEqual([run.undetected, run.false_positives]);
 
-      const [usual] = JSON.parse(shell(`${command.replace(/--set 'faults.*?'/, "")} --format json`));
+      const [usual] = JSON.parse(shell(`${command.replace(/--set "faults.*?"/, "")} --format json`));
       expect(busiest, command).toBe(Number(usual.busiest_node_messages_per_s.toPrecision(2)));
     }
   });

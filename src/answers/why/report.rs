@@ -4,11 +4,12 @@ use hbsim_base::units::Time;
 use hbsim_report::chart::Chart;
 use hbsim_report::{Block, Report, ReportTable, Section};
 use hbsim_sim::scenario::{Parameter, ParameterRole, Scenario};
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 
 use super::format_time;
 use crate::answers::setup::list_text;
 use crate::search::settings::Setting;
+use crate::shell::quote_assignment;
 
 /// The explanation of an incident. Its fields are also the JSON of `why`.
 #[derive(Default, Serialize)]
@@ -20,8 +21,9 @@ pub(crate) struct IncidentReport {
     pub error: String,
     /// Paragraphs with the details, and with what would have helped.
     pub explanation: Vec<String>,
-    /// Settings that would have helped. Each is an alternative to the others.
-    pub settings: Vec<Suggestion>,
+    /// Settings that would have helped. Each is an alternative to the others, and is what follows
+    /// the first `--set` in a shell, such as `a=1 --set b=2`.
+    pub settings: Vec<String>,
     /// The lines that make such a change in the configuration of a real system.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lines_to_paste: Vec<String>,
@@ -71,10 +73,8 @@ impl IncidentReport {
             );
         }
 
-        let quoted_for_shell = |value: &String| {
-            if value.contains([' ', '"']) { format!("'{value}'") } else { value.clone() }
-        };
-        self.settings.push(Suggestion(values.iter().map(quoted_for_shell).collect()));
+        let arguments = Vec::from_iter(values.iter().map(|value| quote_assignment(value)));
+        self.settings.push(arguments.join(" --set "));
         self.explanation.extend(changed.traps().iter().map(|trap| format!("Warning: {trap}.")));
         self.lines_to_paste = changed.lines_of(changed_parameters());
     }
@@ -101,9 +101,8 @@ impl IncidentReport {
             blocks.push(Block::Lines(self.error.clone()));
         }
         if !self.settings.is_empty() {
-            let line_break = " \\\n     ";
-            let options = Vec::from_iter(self.settings.iter().map(|one| one.text(line_break)));
-            blocks.push(Block::Lines(format!("Try: --set {}", options.join("\n or: --set "))));
+            blocks
+                .push(Block::Lines(format!("Try: --set {}", self.settings.join("\n or: --set "))));
         }
         if !self.lines_to_paste.is_empty() {
             blocks.push(Block::Lines(self.lines_to_paste.join("\n")));
@@ -158,29 +157,4 @@ pub(crate) struct IncidentEvent {
     pub at: Option<Time>,
     /// The description.
     pub text: String,
-}
-
-/// Changes that help together. Each is the argument of one `--set`, as it is typed in a shell.
-pub(crate) struct Suggestion(pub Vec<String>);
-
-impl Suggestion {
-    /// What follows the first `--set`, such as `a=1 --set 'b = "x"'`. A further option with a
-    /// quoted argument follows after `gap_before_quoted`, and any other after a space.
-    fn text(&self, gap_before_quoted: &str) -> String {
-        let mut text = String::new();
-        for argument in &self.0 {
-            if !text.is_empty() {
-                text += if argument.starts_with('\'') { gap_before_quoted } else { " " };
-                text += "--set ";
-            }
-            text += argument;
-        }
-        text
-    }
-}
-
-impl Serialize for Suggestion {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&self.text(" "))
-    }
 }

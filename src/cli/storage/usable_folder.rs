@@ -6,7 +6,7 @@ use std::{env, io};
 use hbsim_base::error::Error;
 use hbsim_base::files::ResultsFolder;
 
-use crate::commands::quote_for_shell;
+use crate::shell::quote_for_shell;
 
 /// The name of a suggested folder, where the user's own name does not fit.
 const USUAL_NAME: &str = "results";

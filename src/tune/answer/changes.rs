@@ -5,6 +5,7 @@ use hbsim_sim::scenario::{Parameter, Scenario};
 
 use crate::answers::setup::list_text;
 use crate::search::settings::{stated_timeout, value_of};
+use crate::shell::quote_assignment;
 use crate::tune::review::Review;
 
 /// A parameter of a real system, or else a key of the scenario.
@@ -104,8 +105,7 @@ pub(super) fn lines_to_paste(current: &Review, Review { setting, .. }: &Review) 
 
     for assignment in &setting.assignments {
         if !scenario.parameters.iter().any(|one| assignment.starts_with(&one.name)) {
-            let quote = if assignment.contains('"') { "'" } else { "" };
-            lines.push(format!("--set {quote}{assignment}{quote}"));
+            lines.push(format!("--set {}", quote_assignment(assignment)));
         }
     }
     lines

@@ -51,7 +51,7 @@ fn each_row_has_the_same_crashes_the_same_timeout_and_a_command_that_repeats_it(
         assert_eq!(row.text("crashes"), own.first().text("crashes"), "{kind}");
         assert_eq!(row.text("timeout_s"), "6", "{kind}");
 
-        let command = row.text("command").replace('\'', "");
+        let command = row.text("command").replace('"', "");
         let words: Vec<&str> =
             command.split(' ').skip(1).chain(["--format", "csv", "--all-columns"]).collect();
         let alone = CsvTable::parse(&hbsim_with_input(CLUSTER, &words).stdout);

@@ -68,7 +68,9 @@ fn explanations_are_as_stored_in_tests_why() {
         let output = hbsim_ok(&[&["why"], arguments].concat());
         assert_eq!(output.stderr, "", "{name}");
         let lines: Vec<&str> = output.stdout.lines().collect();
-        assert!(lines.iter().all(|line| line.chars().count() <= 80), "{name}\n{}", output.stdout);
+        // Options to paste stay in one line, because the shells differ in how they continue one.
+        let fits = |line: &&str| line.chars().count() <= 80 || line.starts_with(" or: --set ");
+        assert!(lines.iter().all(fits), "{name}\n{}", output.stdout);
         assert!(lines.len() <= 150, "{name} has {} lines", lines.len());
         differences.extend(difference(
             &project().join(format!("tests/data/why/{name}.txt")),

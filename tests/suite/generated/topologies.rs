@@ -7,7 +7,7 @@ use hbsim_test_support::generated::{Generated, for_each_scenario};
 use hbsim_test_support::slice::{is_exhaustive, slice};
 
 use crate::csv_table::CsvTable;
-use crate::program::{hbsim_with_input, utf8};
+use crate::program::{hbsim_with_input, shell_words, utf8};
 
 const AS_TABLE: [&str; 3] = ["--format", "csv", "--all-columns"];
 
@@ -104,7 +104,7 @@ fn the_suggested_sweep_replaces_the_options_that_it_sweeps() {
 fn assert_suggested_sweep_is_valid(text: &str, changes: &[&str]) -> bool {
     let mut compare = vec!["compare", "-", "--topologies", "pull"];
     compare.extend(changes.iter().flat_map(|change| ["--set", change]));
-    let answer = hbsim_with_input(text, &compare).stdout.replace("\\\n", "");
+    let answer = hbsim_with_input(text, &compare).stdout;
     let Some(line) = answer.lines().find_map(|line| line.trim().strip_prefix("hbsim ")) else {
         // Without a detected crash or a false positive, the sweep may have no curves.
         compare.extend(AS_TABLE);
@@ -127,18 +127,4 @@ fn assert_suggested_sweep_is_valid(text: &str, changes: &[&str]) -> bool {
     // Only the points of curves have tooltips. The title is also there if the figure is empty.
     assert!(svg.contains("class=\"tip\""), "{sweep:?}");
     true
-}
-
-/// Splits a command at the spaces outside of single quotes.
-fn shell_words(command: &str) -> Vec<String> {
-    let mut words = vec![String::new()];
-    let mut is_quoted = false;
-    for character in command.chars() {
-        match character {
-            '\'' => is_quoted = !is_quoted,
-            ' ' if !is_quoted => words.push(String::new()),
-            other => words.last_mut().expect("there is a word").push(other),
-        }
-    }
-    words
 }

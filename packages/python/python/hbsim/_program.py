@@ -26,7 +26,7 @@ ERROR = "error: "
 # These lines name options and temporary files that the user has never seen.
 INTERRUPTED = re.compile(r"interrupted; |note: .* (was|were) not written$")
 # The folder is one word of the shell, with or without quotes.
-COMMAND_WITH_OTHER_OUT = re.compile(r"(?<=\n  = this would work: ).* --out ((?:[^\s'\\$]|'[^']*'|\\')+)\Z")
+COMMAND_WITH_OTHER_OUT = re.compile(r"""(?<=\n  = this would work: ).* --out ((?:[^\s'"\\$]|'[^']*'|"[^"]*"|\\')+)\Z""")
 
 
 class Error(Exception):

@@ -22,7 +22,7 @@ export interface Suggestion {
 }
 
 /** A value is quoted, or ends before the punctuation of its sentence. */
-const OPTION = /--set\s(?:'([^']+)'|(\S*[^\s.,:;)]))/g;
+const OPTION = /--set\s(?:"([^"]+)"|'([^']+)'|(\S*[^\s.,:;)]))/g;
 const OPTIONS = new RegExp(`${OPTION.source}(?:\\s${OPTION.source})*`, "g");
 /** "Add --set …" builds on the previous suggestion. */
 const ADDITION = /\badd\s+$/i;
@@ -31,7 +31,7 @@ export function suggestionsIn(text: string): Suggestion[] {
   const parts: Suggestion[] = [];
   let position = 0;
   for (const { 0: options, index } of text.matchAll(OPTIONS)) {
-    const settings = [...options.matchAll(OPTION)].map(([, quoted, plain]) => quoted ?? plain ?? "");
+    const settings = [...options.matchAll(OPTION)].map(([, double, single, plain]) => double ?? single ?? plain ?? "");
     const before = text.slice(position, index);
     const earlier = ADDITION.test(before) ? (parts.at(-1)?.settings ?? []) : [];
     parts.push({ text: before }, { text: settings.join(" "), settings: [...earlier, ...settings] });

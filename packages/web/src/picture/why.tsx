@@ -25,7 +25,7 @@ export function Why({ scenario, opinion, onApply, onClose }: Props) {
         {({ report }) => {
           const texts = report.overview.flatMap(({ content }) => (typeof content === "string" ? [content] : []));
           const advice = texts.flatMap((text) =>
-            [...text.matchAll(/^Try: --set '?(\S+?)'?$/gm)].map((found) => found[1] ?? ""),
+            [...text.matchAll(/^Try: --set "?(\S+?)"?$/gm)].map((found) => found[1] ?? ""),
           );
           return (
             <>
