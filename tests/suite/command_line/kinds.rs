@@ -47,7 +47,10 @@ fn one_line_names_what_was_dropped_chosen_or_replaced() {
 #[test]
 fn a_key_must_fit_the_kind_of_its_file_or_one_of_the_new_kinds() {
     let with_fanout = &*CLUSTER.replace("quorum", "fanout");
+    let without_timeout = "cluster.nodes = 4\ntopology.kind = 'centralized'
+        detector = { kind = 'timeout', fanout = 3 }";
     for (text, line, is_valid) in [
+        (without_timeout, "run - --set topology=pull --set timeout=3s", false),
         (with_fanout, "run - --set topology=gossip", false),
         (with_fanout, "sweep - --sweep topology=pull,swim", false),
         (CLUSTER, "run - --set fanout=2 --set topology=gossip", true),
