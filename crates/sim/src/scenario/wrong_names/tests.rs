@@ -95,7 +95,7 @@ fn a_key_in_the_wrong_table_names_the_right_one() {
         for wrong in tables {
             let kind = document.text_at(&format!("{wrong}.kind")).unwrap_or("top");
             let places = if wrong.is_empty() { vec!["top"] } else { vec![wrong, kind] };
-            let is_right = name == "kind" || namesakes.iter().any(|key| key.table == wrong);
+            let is_right = namesakes.iter().any(|key| key.table == wrong);
             if is_right || advice_on_foreign_word(name, &places).is_some() {
                 continue;
             }
