@@ -51,7 +51,7 @@ fn every_suggested_selector_is_accepted() {
             let split =
                 advice.split_once(", or one of ").or_else(|| advice.split_once(" can hold "));
             let (_, words) = split.unwrap_or_else(|| panic!("{advice}"));
-            for word in words.split(", ") {
+            for word in words.trim_end_matches("; see hbsim help selectors").split(", ") {
                 let right = format!("{FAULT}{}", right.replace("{}", word));
                 assert_eq!(refusal(cluster, topology, &right), None, "{cluster} {topology} {word}");
             }
