@@ -67,6 +67,25 @@ fn a_suggested_command_continues_a_sweep_that_was_begun_with_other_quotes() {
     assert_eq!(merged.code, Some(0), "{}", merged.stderr);
 }
 
+#[test]
+fn a_path_in_a_suggested_command_is_one_word_for_every_shell() {
+    let folder = scratch("suggested-paths");
+    let hbsim = |arguments: &[&str]| run(command(arguments).current_dir(&folder));
+    hbsim(&["show", "interval-timeout", "--out=my sweep.toml"]);
+    hbsim(&["sweep", "game", "--sweep=seed=1,2", "--replications=1", "--out=my results"]);
+    fs::create_dir_all(folder.join("full/notes")).expect("it can be created");
+
+    for (arguments, suggested) in [
+        (&["why", "my sweep.toml"][..], r#"hbsim sweep "my sweep.toml""#),
+        (&["run", "my results"], r#"hbsim report "my results""#),
+        (&["compare", "my results", "game"], r#"hbsim report "my results""#),
+        (&["run", "game", "--out", "full"], "hbsim run game --out full/results"),
+    ] {
+        let errors = hbsim(arguments).stderr;
+        assert!(errors.contains(suggested), "{arguments:?}: {errors}");
+    }
+}
+
 /// Git for Windows turns a link into a file that only holds a path, and pip would install that.
 #[test]
 fn the_python_package_has_copies_instead_of_links() {

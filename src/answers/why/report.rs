@@ -1,5 +1,6 @@
 //! The answer of `why`: its parts, and their order in the text.
 
+use hbsim_base::shell::quote_assignment;
 use hbsim_base::units::Time;
 use hbsim_report::chart::Chart;
 use hbsim_report::{Block, Report, ReportTable, Section};
@@ -9,7 +10,6 @@ use serde::Serialize;
 use super::format_time;
 use crate::answers::setup::list_text;
 use crate::search::settings::Setting;
-use crate::shell::quote_assignment;
 
 /// The explanation of an incident. Its fields are also the JSON of `why`.
 #[derive(Default, Serialize)]

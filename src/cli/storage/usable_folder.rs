@@ -1,12 +1,11 @@
 //! Suggests a command that would work, if the folder of `--out` cannot be used.
 
-use std::path::{Path, PathBuf};
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 use std::{env, io};
 
 use hbsim_base::error::Error;
 use hbsim_base::files::ResultsFolder;
-
-use crate::shell::quote_for_shell;
+use hbsim_base::shell::quote_for_shell;
 
 /// The name of a suggested folder, where the user's own name does not fit.
 const USUAL_NAME: &str = "results";
@@ -59,5 +58,7 @@ fn command_with(out: &Path) -> String {
             words.push(quote_for_shell(&word));
         }
     }
-    format!("{} --out {}", words.join(" "), quote_for_shell(&out.to_string_lossy()))
+    // Windows takes `/` as well, which needs no quotes.
+    let out = out.to_string_lossy().replace(MAIN_SEPARATOR, "/");
+    format!("{} --out {}", words.join(" "), quote_for_shell(&out))
 }

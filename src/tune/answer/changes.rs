@@ -1,11 +1,11 @@
 //! The values of a setting as its users know them, and how they differ from the current ones.
 
+use hbsim_base::shell::quote_assignment;
 use hbsim_base::units::{format_seconds, precise_number};
 use hbsim_sim::scenario::{Parameter, Scenario};
 
 use crate::answers::setup::list_text;
 use crate::search::settings::{stated_timeout, value_of};
-use crate::shell::quote_assignment;
 use crate::tune::review::Review;
 
 /// A parameter of a real system, or else a key of the scenario.
