@@ -13,7 +13,7 @@
 //!
 //! A single file needs no second step. If the process is killed on the way, the next command that
 //! writes `out` deletes both temporary names. But if the third step has not begun, it first renames
-//! `.out.17.earlier` back. On Windows, that does not work for folders, which cannot be locked there.
+//! `.out.17.earlier` back. On Windows, neither happens to folders, which have no lock there.
 //!
 //! The folder around a target may come from a stranger. So a link is only followed at a name that
 //! the user has written, and never at one that hbsim makes up, such as `out.journal`.
