@@ -20,7 +20,6 @@ pub fn assert_nearly_all_corrected(sort: &str, outcomes: &[(bool, String)]) {
 
     let missed = Vec::from_iter(outcomes.iter().filter(|(is_corrected, _)| !is_corrected));
     let corrected = outcomes.len() - missed.len();
-    println!("{corrected} of {} typos of {sort} are corrected", outcomes.len());
     assert!(!outcomes.is_empty(), "{sort}");
     assert!(100 * corrected >= MIN_PERCENT * outcomes.len(), "{sort}: {missed:#?}");
 }
