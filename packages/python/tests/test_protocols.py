@@ -118,7 +118,7 @@ def test_a_node_gets_its_events_and_can_print(methods: str, fault: str, printed:
         ("run", "def detection(self, nodes): return 1", "seed=7", "must return ByPeers"),
         ("run", "def detection(self, nodes): raise ValueError('too few')", "seed=7", "with these settings: too few"),
         ("run", "pass", "copies=1.5", "copies must be a whole number"),
-        ("run", "pass", "topology.copys=2", "did you mean `copies`?"),
+        ("run", "pass", "topology.copis=2", "did you mean `copies`?"),
         ("check", "def start(self, host): host.set_timer(random.random())", "seed=7", "is not deterministic"),
     ],
 )
