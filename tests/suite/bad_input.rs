@@ -28,6 +28,7 @@
 //! add one, write `== NAME` at the end of the file and run the tests with `SNAPSHOTS=overwrite`.
 
 mod command_line;
+mod control_characters;
 mod generated;
 mod mutations;
 

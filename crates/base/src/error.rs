@@ -10,8 +10,8 @@ use serde::Serialize;
 
 pub(crate) use diagnostic::SourceFile;
 pub use diagnostic::{
-    Diagnostic, Diagnostics, Misfit, MisfitCause, SourceLocation, WrongName, printable, truncated,
-    without_control_chars,
+    Diagnostic, Diagnostics, Misfit, MisfitCause, SourceLocation, WrongName, is_control_char,
+    printable, truncated, without_control_chars,
 };
 
 /// Why a request has no answer.

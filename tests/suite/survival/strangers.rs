@@ -71,11 +71,11 @@ fn no_detour_quotes_a_private_file() {
 
 #[test]
 fn no_name_sends_control_characters_to_the_terminal() {
-    let hostile = "x\u{1b}]0;a\u{7}\u{9b}\r\nFORGED";
+    let hostile = "x\u{1b}]0;a\u{7}\u{9b}\u{202e}\r\nFORGED";
     let folder = TestFolder::with_scenario("strangers-names", SINGLE);
     for (name, text) in [
         (hostile.to_owned(), "1ms".to_owned()),
-        (format!("{hostile}.toml"), format!("{SINGLE}# \u{9b}")),
+        (format!("{hostile}.toml"), format!("{SINGLE}# \u{9b}\u{202e}")),
         ("texts.toml".to_owned(), format!("{SINGLE}[sweep]\nabout = ['a', \"b\\r\\nFORGED\"]")),
     ] {
         fs::write(folder.path(&name), text).expect("it can be written");
@@ -102,7 +102,7 @@ fn no_name_sends_control_characters_to_the_terminal() {
     ] {
         let script = format!("hbsim {} 2>&1", command.replace("NAME", &format!("'{hostile}'")));
         let text = folder.shell(&script).stdout;
-        let has_control = text.contains(|c: char| c.is_control() && c != '\n');
+        let has_control = text.contains(|c: char| c.is_control() && c != '\n' || c == '\u{202e}');
         assert!(!has_control && !text.contains("\nFORGED"), "{command}: {text:?}");
     }
 }

@@ -6,6 +6,7 @@ use std::fmt::{self, Display, Formatter};
 use serde::{Serialize, Serializer};
 
 use super::document::{TableEntry, Value, ValueKind};
+use crate::error::is_control_char;
 
 /// Unlike `Display`, this keeps the order of the keys, which decides how regions are numbered.
 impl Serialize for Value {
@@ -73,7 +74,7 @@ fn quoted(text: &str) -> String {
             '\n' => escaped += "\\n",
             '\t' => escaped += "\\t",
             '\r' => escaped += "\\r",
-            c if c.is_control() => escaped += &format!("\\u{:04X}", u32::from(c)),
+            c if is_control_char(c) => escaped += &format!("\\u{:04X}", u32::from(c)),
             c => escaped.push(c),
         }
     }

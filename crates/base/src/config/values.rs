@@ -12,7 +12,7 @@ use serde::de::{DeserializeOwned, Deserializer, Visitor};
 use super::document::{Value, ValueKind};
 use super::table_reader::ValuePosition;
 use super::value_type::{Bounds, UNBOUNDED, ValueType, is_share};
-use crate::error::printable;
+use crate::error::{is_control_char, printable};
 use crate::units::frequency::Frequency;
 use crate::units::{MinMax, Span};
 
@@ -154,9 +154,12 @@ impl<C> FromValue<C> for String {
         match &value.kind {
             // Any text can end up in a terminal, where a carriage return overwrites its line.
             ValueKind::Text(text) => {
-                if text.contains(|c: char| c.is_control() && !"\r\n\t".contains(c)) {
+                let is_forbidden = |c: &char| is_control_char(*c) && !"\r\n\t".contains(*c);
+                if let Some(first) = text.chars().find(is_forbidden) {
                     let reason = format!("`{}` contains control characters", position.key());
-                    return position.report_with_help(value, reason, "delete them");
+                    // They are invisible, so an editor can only find them by their number.
+                    let help = format!("delete them; the first is U+{:04X}", u32::from(first));
+                    return position.report_with_help(value, reason, help);
                 }
                 Some(text.replace('\r', ""))
             }

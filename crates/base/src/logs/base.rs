@@ -5,7 +5,7 @@ use serde::Deserialize;
 use toml::{Table, Value};
 
 use crate::config::Document;
-use crate::error::Error;
+use crate::error::{Error, is_control_char};
 
 /// The keys of a conditions file. Their values are checked when a scenario uses them.
 #[derive(Debug, Default, Deserialize)]
@@ -33,10 +33,10 @@ impl BaseConditions {
             let line = before.matches('\n').count() + 1;
             let reason =
                 format!("{name} is not a conditions file: line {line}: {}", error.message());
-            Error::invalid(reason.replace(char::is_control, " "))
+            Error::invalid(reason.replace(is_control_char, " "))
                 .with_help("hbsim show zone prints an example")
         })?;
-        Ok(BaseConditions { name: name.replace(char::is_control, " "), ..base })
+        Ok(BaseConditions { name: name.replace(is_control_char, " "), ..base })
     }
 
     pub(super) fn has_faults(&self) -> bool {

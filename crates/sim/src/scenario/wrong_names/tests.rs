@@ -19,8 +19,8 @@ fn parse(text: &str) -> Document {
 
 /// The first line of help for a changed key; empty if it causes no error.
 fn suggestion(document: &Document, path: &str, value: &str) -> String {
-    let help = errors_with(document, path, value).into_iter().find_map(|error| error.help);
-    help.unwrap_or_default().lines().next().unwrap_or_default().to_owned()
+    let mut errors = errors_with(document, path, value).into_iter();
+    errors.find_map(|error| error.suggestion.or(error.help)).unwrap_or_default()
 }
 
 fn suggests_key(line: &str, name: &str) -> bool {
@@ -102,7 +102,8 @@ fn a_key_in_the_wrong_table_names_the_right_one() {
 
             let path = format!("{wrong}.{name}");
             let errors = errors_with(&document, path.trim_start_matches('.'), "1");
-            let [Diagnostic { help: Some(help), misfit: Some(misfit), .. }] = &errors[..] else {
+            let [Diagnostic { suggestion: Some(help), misfit: Some(misfit), .. }] = &errors[..]
+            else {
                 panic!("{path}: {errors:?}")
             };
             assert_eq!(misfit.cause, MisfitCause::Unknown);
