@@ -1,3 +1,5 @@
+use std::collections::BTreeSet;
+
 use super::canvas::Text;
 use super::labels::{distance, width_of};
 use super::scale::{Scale, format_duration};
@@ -403,6 +405,50 @@ fn curve_chart(points: &[[f64; 2]], x: &NumberAxis, y: &NumberAxis) -> Chart {
     let drawing =
         Drawing::Curves { x: x.clone(), y: y.clone(), curves, vertical_lines: Vec::new() };
     Chart::new("", "Title", "", drawing)
+}
+
+/// The colours of the lines in a picture of curves through these heights, in the order of drawing.
+fn line_colours(heights: &[&[f64]], logarithmic: bool) -> Vec<String> {
+    let mut curves = Vec::new();
+    for (number, heights) in heights.iter().enumerate() {
+        let points = Vec::from_iter((1..).zip(*heights).map(|(x, y)| [f64::from(x), *y]));
+        let marks = points.iter().map(|&[x, y]| Mark { x, y, ..Mark::default() }).collect();
+        curves.push(Curve { name: number.to_string(), points, marks, ..Curve::default() });
+    }
+    let x = NumberAxis::default();
+    let y = NumberAxis { logarithmic, ..NumberAxis::default() };
+    let drawing = Drawing::Curves { x, y, curves, vertical_lines: Vec::new() };
+    let svg = Chart::new("", "Title", "", drawing).to_svg();
+
+    let is_line = |element: &Element| {
+        element.number("stroke-width") == Some(2.4) || element.tag.contains("dasharray")
+    };
+    let lines = elements(&svg).filter(is_line);
+    lines.filter_map(|line| line.attribute("stroke").map(str::to_owned)).collect()
+}
+
+#[test]
+fn lines_that_coincide_get_stripes_in_the_colours_of_all_of_them() {
+    let dense = &[5.0; 1000][..];
+    for (case, heights, logarithmic, colour_count) in [
+        ("apart", &[&[1.0, 2.0][..], &[3.0, 4.0]][..], false, 0),
+        ("crossing", &[&[1.0, 2.0], &[2.0, 1.0]], false, 0),
+        ("one shared point", &[&[1.0, 2.0, 3.0], &[3.0, 2.0, 1.0]], false, 0),
+        ("dense, but apart", &[dense, &[9.0; 1000]], false, 0),
+        ("equal", &[&[1.0, 2.0], &[1.0, 2.0]], false, 2),
+        ("nearly equal", &[&[1.0, 2.0], &[1.0, 2.001]], false, 2),
+        ("one shared piece", &[&[1.0, 2.0, 3.0], &[1.0, 2.0, 9.0]], false, 2),
+        ("three of four", &[&[1.0, 2.0], &[5.0, 5.0], &[1.0, 2.0], &[1.0, 2.0]], false, 3),
+        ("dense and equal", &[dense, dense], false, 2),
+        ("dashed to zero", &[&[100.0, 0.0], &[100.0, 0.0]], true, 2),
+    ] {
+        let colours = line_colours(heights, logarithmic);
+        // Each curve is drawn once as a whole, and once in the legend.
+        let stripes = colours.len() - 2 * heights.len();
+        let is_striped = |colour: &&String| colours.iter().filter(|one| one == colour).count() > 10;
+        let striped = BTreeSet::from_iter(colours.iter().filter(is_striped));
+        assert_eq!((striped.len(), stripes > 0), (colour_count, colour_count > 0), "{case}");
+    }
 }
 
 /// The texts that a picture shows.
