@@ -197,9 +197,20 @@ fn the_title_of_a_timeline_says_if_there_are_nodes_without_a_lane() {
     let partition = "faults=[{kind='partition',isolate='n0..n2',at='30s',for='10s'}]";
     for (nodes, title) in [
         (9, "m0 declares n0, n1 and n2 dead"),
-        (200, "m0 declares n0, n1 and n2 dead; the chart leaves out 191 other nodes"),
+        (200, "Examples from one partition; the chart leaves out 191 other nodes"),
     ] {
         let report = run_report(SMALL, &[partition, &format!("cluster.nodes={nodes}")]);
+        assert!(chart_titles(&report).contains(&title), "{:?}", chart_titles(&report));
+    }
+}
+
+#[test]
+fn the_title_of_a_whole_run_counts_verdicts_only_if_all_nodes_have_a_lane() {
+    for (nodes, title) in [
+        (9, "The cluster declares 3 of these nodes dead, 0 of them while alive"),
+        (200, "Examples from one run; the chart leaves out 191 other nodes"),
+    ] {
+        let report = run_report(SMALL, &[&format!("cluster.nodes={nodes}")]);
         assert!(chart_titles(&report).contains(&title), "{:?}", chart_titles(&report));
     }
 }
@@ -214,11 +225,7 @@ fn the_whole_run_is_drawn_only_if_it_has_more_than_the_first_partition() {
             run_report(SMALL, &["network.loss=0.0", &format!("faults=[{partition}{others}]")]);
         assert!(report.charts().any(|chart| chart.name == "partition"), "{others}");
         let titles = chart_titles(&report);
-        assert_eq!(
-            titles.iter().any(|title| title.starts_with("The cluster declares")),
-            is_drawn,
-            "{titles:?}"
-        );
+        assert_eq!(report.charts().any(|chart| chart.name == "timeline"), is_drawn, "{titles:?}");
     }
 }
 

@@ -197,12 +197,12 @@ fn the_picture_of_a_sample_only_has_followed_nodes() {
         faults = [{ kind = 'partition', isolate = 'n0..n119', at = '20s', for = '40s' }]";
     let answer = text(scenario, "run - --all");
 
-    // A node that is cut off is declared dead, and only then has the majority a row in its lane.
-    let (_, chart) = answer.split_once("The majority declares ").expect(&answer);
+    // A node that is cut off is declared dead, but its lane only shows that if it is followed.
+    let (_, chart) = answer.split_once("Examples from one partition").expect(&answer);
     let (chart, _) = chart.split_once("time since the fault").expect(&answer);
-    let declared: usize =
-        chart.split(' ').next().and_then(|word| word.parse().ok()).expect(&answer);
+    let declared = chart.split(' ').filter(|word| word.contains('█')).count();
     let lanes = chart.split(' ').filter_map(|word| word.strip_prefix('n')?.parse::<u32>().ok());
     let cut_off = std::collections::BTreeSet::from_iter(lanes.filter(|node| *node < 120));
+    assert!(declared > 0, "{answer}");
     assert_eq!(declared, cut_off.len(), "{answer}");
 }
