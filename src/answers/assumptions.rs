@@ -16,8 +16,10 @@ pub(super) struct Assumptions {
     pub decided_by: &'static str,
     /// Whether one monitor or coordinator watches each node, so that its opinions are the verdicts.
     pub has_single_observer: bool,
-    /// The faults and keys of the file that do not act in this row.
-    pub inactive: Option<String>,
+    /// The faults and keys of the file that do not apply to this row.
+    pub left_out: Option<String>,
+    /// The faults and links that affect none of its messages.
+    pub without_effect: Option<String>,
     /// Where the monitors stand in a partition.
     pub sides: Option<String>,
     pub loss_of_large_messages: Option<f64>,
@@ -39,10 +41,11 @@ impl Assumptions {
             decided_by: decided_by(scenario),
             has_single_observer: cluster.non_members() > 0
                 && (cluster.monitors <= 1 || scenario.topology_model().has_single_observer),
-            inactive: scenario.inactive_text(),
+            left_out: joined(&scenario.left_out, ", "),
+            without_effect: joined(&scenario.parts_without_effect(), ", "),
             sides: sides_text(scenario).or(places_text(scenario).filter(|_| has_partition)),
             large_messages: large_messages(scenario),
-            other_timeouts: (!timeouts.is_empty()).then(|| timeouts.join("; ")),
+            other_timeouts: joined(&timeouts, "; "),
             loss_of_large_messages: loss_of_large_messages(scenario),
         }
     }
@@ -53,7 +56,9 @@ impl Assumptions {
 
     /// The column `note` of the CSV.
     pub(super) fn note(&self) -> String {
-        let mut parts = Vec::from_iter(self.inactive.clone());
+        let mut parts = Vec::new();
+        parts.extend(self.left_out.as_ref().map(|names| format!("left out: {names}")));
+        parts.extend(self.without_effect.as_ref().map(|names| format!("no effect: {names}")));
         parts.extend(self.sides.clone());
         if let Some(share) = self.loss_of_large_messages {
             parts.push(format!("UDP loses {} of the large messages", percent(share)));
@@ -61,6 +66,11 @@ impl Assumptions {
         parts.extend(self.large_messages.map(str::to_owned));
         parts.join("; ")
     }
+}
+
+/// `None` if there are no texts.
+fn joined(texts: &[String], separator: &str) -> Option<String> {
+    (!texts.is_empty()).then(|| texts.join(separator))
 }
 
 /// Whose word is the verdict of the cluster.

@@ -121,7 +121,8 @@ fn cases() -> Vec<Case> {
             scenario: plain_with(&format!(
                 "{PAUSE} --set faults.2={{kind='crash',nodes='n0',at='40s'}}"
             )),
-            words: "The detection time leaves out nodes that are already marked down.",
+            words: "The detection time leaves out more than 10 % of the crashes, because their \
+                nodes are already marked down.",
             in_headline: Some("leaves out 10 of 20 crashes, because the node is already marked"),
             ..Case::default()
         },
@@ -492,6 +493,39 @@ fn a_table_that_leaves_out_the_crashes_of_a_rolling_restart_says_how_to_count_it
         "{answer}"
     );
     assert!(folder.hbsim(&format!("{sweep} --show verdicts")).stdout.contains(" 2s 10"));
+}
+
+#[test]
+fn a_sample_has_no_count_of_its_verdicts_and_so_does_not_suggest_one() {
+    let folder = Folder::new("sample-verdicts");
+    for (follow, is_suggested) in [("all", true), ("sample", false)] {
+        let scenario = format!(
+            "plain.toml --set topology=gossip --nodes 100 --set follow={follow} --set timeout=9s \
+             --set faults.0.for=1s"
+        );
+        for line in [
+            format!("sweep {scenario} --sweep seed=1,2"),
+            format!("sweep {scenario} --sweep seed=1,2 --format csv"),
+            format!("run {scenario} --format csv"),
+        ] {
+            let ProgramOutput { stdout, stderr, .. } = folder.hbsim(&line);
+            let text = stdout + &stderr;
+            assert!(text.contains("the node is back before"), "{line}: {text}");
+            assert_eq!(text.contains("--show verdicts"), is_suggested, "{line}: {text}");
+        }
+    }
+}
+
+#[test]
+fn an_answer_says_that_random_nodes_are_isolated_one_by_one() {
+    let folder = Folder::new("random-partition");
+    for (nodes, name) in
+        [("random:50%", "20 s single-node partitions"), ("n0..n4", "20 s partitions")]
+    {
+        let fault = format!("{{kind='partition',isolate='{nodes}',at='30s',for='20s'}}");
+        let answer = folder.hbsim(&format!("run plain.toml --set faults.1={fault}")).stdout;
+        assert!(answer.contains(&format!("with crashes and {name}")), "{answer}");
+    }
 }
 
 #[test]

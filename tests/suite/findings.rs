@@ -180,7 +180,7 @@ fn a_sweep_says_what_a_long_probation_hides() {
     let faults = "faults = [{ kind = 'crash', nodes = 'each', mtbf = '30s', for = '10s' }]";
     let scenario = format!("{TEN_NODES}{faults}");
     let answer = text(&scenario, "sweep - --sweep probation=0s,5m");
-    assert!(answer.contains("leaves out nodes that are already marked down"), "{answer}");
+    assert!(answer.contains("because their nodes are already marked down"), "{answer}");
 
     let table = csv(&scenario, "sweep - --sweep probation=0s,5m --all-columns");
     for column in ["already_dead", "false_downtime_s_per_run"] {

@@ -460,7 +460,10 @@ fn a_comparison_does_not_count_the_crash_of_a_node_that_is_marked_down_as_missed
     fs::write(folder.join("p.toml"), with_probation).expect("it can be written");
     let crashes = "--set=faults=[{kind='crash',nodes='n1',at='1s',every='10s',for='6s'}]";
     let answer = hbsim_in(&folder, &format!("compare b.toml p.toml {crashes}")).stdout;
-    assert!(!answer.contains("% of the crashes"), "{answer}");
+    // The only share of the crashes that the answer gives is that of its caveat.
+    let (_, reason) = answer.split_once("% of the crashes").expect(&answer);
+    assert!(reason.starts_with(", because\ntheir nodes are already marked down."), "{answer}");
+    assert!(!reason.contains("% of the crashes"), "{answer}");
 }
 
 #[test]
