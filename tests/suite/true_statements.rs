@@ -96,6 +96,13 @@ fn sentences_agree_with_the_runs() {
             "compare b.toml --topologies=centralized --set=topology=lease \
              --set=faults=[{kind='crash',nodes='m0',at='20s',for='30s'}]",
             "false positives",
+            "None takes a live node for dead",
+        ),
+        // A missed crash is a mistake, too.
+        (
+            "compare b.toml --topologies=gossip --replications=2 --set=timeout=9s \
+             --set=faults=[{kind='crash',nodes='m0',at='9s'},{kind='crash',nodes='n0',at='20s'}]",
+            "None takes a live node for dead.",
             "None makes a mistake",
         ),
         (
