@@ -15,7 +15,7 @@ const SCENARIO: &str = include_str!("../../data/all-texts.toml");
 const ATTACKS: [&str; 3] = [" before\nforged\nafter", "\u{1b}[2J", "\u{200f}\u{202e}"];
 
 /// Each with its exit code for the unchanged scenario. The errors quote some of its texts, too.
-const COMMANDS: [(&str, i32); 10] = [
+const COMMANDS: [(&str, i32); 12] = [
     ("check", 0),
     ("check --set unknown=1", 2),
     ("check --set rise=3", 2),
@@ -26,6 +26,8 @@ const COMMANDS: [(&str, i32); 10] = [
     ("sweep --all", 0),
     ("sweep --format csv", 0),
     ("sweep --dry-run", 0),
+    ("sweep --set topology=gossip", 0),
+    ("compare --topologies=gossip", 0),
 ];
 
 /// A copy of a value in which one text has an addition.
@@ -125,6 +127,17 @@ fn no_key_and_no_value_controls_the_terminal_in_any_command() {
         attacked.extend(attacked_lines(command, /* with_keys */ true));
     }
     assert!(attacked.is_empty(), "{}", attacked.join("\n"));
+}
+
+#[test]
+fn an_option_cannot_add_what_a_file_cannot_have() {
+    for attack in ATTACKS {
+        let text = toml::to_string(&scenario_for("compare")).expect("it can be written");
+        let option = format!("--set=faults.3.nodes=m0{attack}");
+        let output = hbsim_with_input(&text, &["compare", "-", "--set=topology=gossip", &option]);
+        assert_eq!(output.code, Some(2), "{attack:?}");
+        assert!(!output.stderr.lines().any(is_attacked), "{:?}", output.stderr);
+    }
 }
 
 /// Otherwise a command might end with an error before it prints any of the texts.

@@ -6,7 +6,6 @@ use std::fmt::{self, Display, Formatter};
 use serde::{Serialize, Serializer};
 
 use super::document::{TableEntry, Value, ValueKind};
-use crate::error::is_control_char;
 
 /// Unlike `Display`, this keeps the order of the keys, which decides how regions are numbered.
 impl Serialize for Value {
@@ -74,7 +73,7 @@ fn quoted(text: &str) -> String {
             '\n' => escaped += "\\n",
             '\t' => escaped += "\\t",
             '\r' => escaped += "\\r",
-            c if is_control_char(c) => escaped += &format!("\\u{:04X}", u32::from(c)),
+            c if c.is_control() => escaped += &format!("\\u{:04X}", u32::from(c)),
             c => escaped.push(c),
         }
     }
@@ -104,6 +103,12 @@ pub fn with_short_lists(text: &str) -> String {
 mod tests {
     use crate::config::Document;
 
+    /// No file can have one, but a program can put one into a value.
+    #[test]
+    fn a_control_character_is_escaped() {
+        assert_eq!(super::quoted("\u{1}"), r#""\u0001""#);
+    }
+
     #[test]
     fn written_values_can_be_read_again() {
         for (written, inline) in [
@@ -113,7 +118,7 @@ mod tests {
                 "a=[1.0,1e-9,-inf,nan,true]\n\"b c\"={}",
                 "{ a = [1.0, 1e-9, -inf, nan, true], \"b c\" = {} }",
             ),
-            ("\"\"=\"\\u0001\\n\\\"\\\\\"", "{ \"\" = \"\\u0001\\n\\\"\\\\\" }"),
+            ("\"\".about=\"\\n\\\"\\\\\"", "{ \"\" = { about = \"\\n\\\"\\\\\" } }"),
         ] {
             let document = Document::parse("a.toml", written).expect("TOML");
             assert_eq!(document.root().kind.to_string(), inline, "{written}");

@@ -12,7 +12,7 @@ use serde::de::{DeserializeOwned, Deserializer, Visitor};
 use super::document::{Value, ValueKind};
 use super::table_reader::ValuePosition;
 use super::value_type::{Bounds, UNBOUNDED, ValueType, is_share};
-use crate::error::{is_control_char, printable};
+use crate::error::printable;
 use crate::units::frequency::Frequency;
 use crate::units::{MinMax, Span};
 
@@ -152,17 +152,8 @@ impl<C> FromValue<C> for String {
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, _: &C) -> Option<String> {
         match &value.kind {
-            // Any text can end up in a terminal, where a carriage return overwrites its line.
-            ValueKind::Text(text) => {
-                let is_forbidden = |c: &char| is_control_char(*c) && !"\r\n\t".contains(*c);
-                if let Some(first) = text.chars().find(is_forbidden) {
-                    let reason = format!("`{}` contains control characters", position.key());
-                    // They are invisible, so an editor can only find them by their number.
-                    let help = format!("delete them; the first is U+{:04X}", u32::from(first));
-                    return position.report_with_help(value, reason, help);
-                }
-                Some(text.replace('\r', ""))
-            }
+            // In a terminal, the carriage return of a Windows line break can overwrite its line.
+            ValueKind::Text(text) => Some(text.replace('\r', "")),
             other => position.report_invalid(
                 value,
                 format!("expected a text in quotes, found {}", other.describe()),

@@ -13,7 +13,7 @@ use hbsim_engine::faults::{FaultConfig, FaultReadContext};
 use hbsim_engine::latencies::LatencyDistribution;
 use hbsim_engine::protocol::Latency;
 
-use super::{DeliveryConfig, Paragraphs, Scenario, SingleLine};
+use super::{DeliveryConfig, Description, Scenario};
 
 /// The built-in conditions with their files, from the best to the worst.
 const BUILT_IN: [(&str, &str); 5] = [
@@ -29,13 +29,14 @@ hbsim_base::table! {
     /// How the network and the processes behave.
     pub struct Conditions(context: FaultReadContext<'_>) {
         /// A short name for the conditions.
-        pub name: String = required::<SingleLine>("office") => name.0,
+        pub name: String = required::<Description>("office") => name.0,
         /// The words with which results name the conditions, such as `"in a cloud zone"`.
-        pub(crate) about: String = optional::<SingleLine>().or("`\"in NAME\"`")
-            => about.map_or_else(|| format!("in {name}"), |about| about.0),
+        // Unlike the `about` of a scenario, they also stand in lines that are not wrapped.
+        pub(crate) about: String = optional::<Description>().or("`\"in NAME\"`")
+            => about.map_or_else(|| format!("in {name}"), |about| about.0.replace('\n', " ")),
         /// What was measured, and what the measurements cannot show.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        pub notes: Vec<String> = default(Vec::<Paragraphs>::new())
+        pub notes: Vec<String> = default(Vec::<Description>::new())
             => notes.into_iter().map(|note| note.0).collect(),
         /// The default of `latency` in `[network]`.
         pub(crate) latency: Option<LatencyDistribution> = optional().or("1 ms"),
@@ -53,7 +54,7 @@ hbsim_base::table! {
     /// A fault of conditions.
     pub(crate) struct NamedFault(context: FaultReadContext<'_>) {
         /// The name of the fault in results, such as `"host updates"`.
-        pub name: String = required::<SingleLine>("host updates") => name.0,
+        pub name: String = required::<Description>("host updates") => name.0,
         /// What happens.
         #[serde(flatten)]
         pub fault: FaultConfig,

@@ -10,7 +10,7 @@
 //! other axes. `--sweep case=lossy` selects some of them.
 
 use hbsim_base::config::{Document, TableEntry, Value, ValueKind, closest_match, parse_path};
-use hbsim_base::error::{Diagnostics, Error, SourceLocation, is_control_char, printable};
+use hbsim_base::error::{Diagnostics, Error, SourceLocation, printable};
 
 use super::{Setting, SweepAxis};
 use crate::scenario::{full_path, has_only_cases, is_within};
@@ -107,7 +107,7 @@ fn read_case(
     document: &Document,
     diagnostics: &Diagnostics,
 ) -> Option<NamedCase> {
-    if name.trim().is_empty() || name.contains(is_control_char) {
+    if name.trim().is_empty() || name.contains(char::is_control) {
         let help = "use a short name, such as \"GC pauses\"";
         diagnostics.add(&entry.key, "this is not a valid name for a case", Some(help.to_owned()));
         return None;
