@@ -133,6 +133,19 @@ fn a_table_aligns_decimal_points_and_says_a_shared_value_once() {
 }
 
 #[test]
+fn a_text_in_markdown_becomes_no_heading_no_code_and_no_other_character() {
+    for (text, expected) in [
+        ("# text", r"\# text"),
+        ("~~~", r"\~\~\~"),
+        ("&rlm;text", r"\&rlm;text"),
+        ("# &#x202e;text", r"\# \&\#x202e;text"),
+    ] {
+        let report = Report::of_blocks(vec![Block::Paragraph(text.to_owned())]);
+        assert_eq!(report.to_markdown(false).trim_end(), expected);
+    }
+}
+
+#[test]
 fn a_table_in_markdown_has_all_cells_and_no_accidental_markup() {
     let expected = [
         "| interval | timeout | count | cost |",

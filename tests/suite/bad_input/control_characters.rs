@@ -7,7 +7,7 @@ use hbsim_base::config::{ValueType, without_item_numbers};
 use hbsim_sim::scenario::keys::ALL_KEYS;
 use toml::{Table, Value};
 
-use crate::program::{ProgramOutput, hbsim_with_input};
+use crate::program::{ProgramOutput, command, hbsim_with_input, run};
 
 const SCENARIO: &str = include_str!("../../data/all-texts.toml");
 
@@ -138,6 +138,45 @@ fn an_option_cannot_add_what_a_file_cannot_have() {
         assert_eq!(output.code, Some(2), "{attack:?}");
         assert!(!output.stderr.lines().any(is_attacked), "{:?}", output.stderr);
     }
+}
+
+/// `hbsim check *.toml` makes each name of a stranger's folder a word of the command line.
+#[test]
+fn an_error_about_the_command_line_quotes_no_control_characters() {
+    for attack in ATTACKS {
+        for start in ["b", "--b", "--format=", "--nodes=", "--set=", "--set=name=", "--detect="] {
+            let name = format!("{start}{attack}.toml");
+            for words in [["check", "first", &name], ["tune", "first", &name], [&name, "a", "b"]] {
+                // In a pipe, clap removes escape sequences together with its own colours.
+                let output = run(command(&words).env_remove("NO_COLOR").env("CLICOLOR_FORCE", "1"));
+                assert_eq!(output.code, Some(2), "{words:?}");
+                assert!(output.stderr.contains("\u{1b}[0m"), "no colours: {words:?}");
+                let text = without_colours(&output.stderr);
+                assert!(!text.lines().any(is_attacked), "{words:?}: {text:?}");
+            }
+        }
+    }
+}
+
+/// Removes sequences such as `ESC [ 1 ; 31 m`, and leaves all others.
+fn without_colours(text: &str) -> String {
+    let mut parts = text.split("\u{1b}[");
+    let mut plain = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        match part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').strip_prefix('m') {
+            Some(rest) => plain += rest,
+            None => plain += &format!("\u{1b}[{part}"),
+        }
+    }
+    plain
+}
+
+#[test]
+fn markdown_cannot_spell_a_mark_of_direction() {
+    let mut scenario = scenario_for("run");
+    scenario["about"] = "# &#x202e;text".into();
+    let markdown = output_of("run --all --format markdown", &scenario).stdout;
+    assert!(markdown.lines().any(|line| line == r"\# \&\#x202e;text"), "{markdown}");
 }
 
 /// Otherwise a command might end with an error before it prints any of the texts.
