@@ -52,6 +52,15 @@ fn a_scenario_that_is_a_link_to_another_kind_of_file_is_not_quoted() {
     }
 }
 
+/// Such a line is valid TOML, so the error must not say otherwise.
+#[test]
+fn a_link_to_a_file_with_a_control_character_gets_the_number_of_its_line() {
+    let folder = TestFolder::with_scenario("strangers-linked-control-character", SINGLE);
+    fs::write(folder.path("private"), "a = 1\nb = \"\\u001b\"").expect("it can be written");
+    let output = folder.shell("mkdir work; ln -s ../private work/a.toml; hbsim run work/a.toml");
+    assert!(output.stderr.contains("line 2 has an error"), "{}", output.stderr);
+}
+
 #[test]
 fn no_detour_quotes_a_private_file() {
     for script in [
