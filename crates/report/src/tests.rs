@@ -133,9 +133,10 @@ fn a_table_aligns_decimal_points_and_says_a_shared_value_once() {
 }
 
 #[test]
-fn a_text_in_markdown_becomes_no_heading_no_code_and_no_other_character() {
+fn a_text_in_markdown_becomes_no_heading_no_tag_no_code_and_no_other_character() {
     for (text, expected) in [
         ("# text", r"\# text"),
+        ("www.example.org/<h1>", "www.example.org/&lt;h1>"),
         ("~~~", r"\~\~\~"),
         ("&rlm;text", r"\&rlm;text"),
         ("# &#x202e;text", r"\# \&\#x202e;text"),
