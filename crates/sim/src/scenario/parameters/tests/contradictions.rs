@@ -144,13 +144,12 @@ fn a_changed_key_causes_the_warning_unless_the_named_settings_give_the_same_keys
     let mut compared = 0;
     for system in built_in::systems() {
         let parameters = read(system.path, "").expect(system.path).parameters;
-        let paths = parameters.iter().flat_map(|parameter| &parameter.equals.paths);
-        for key in BTreeSet::from_iter(paths.map(|path| path.steps.join("."))) {
+        for key in BTreeSet::from_iter(parameters.iter().flat_map(Parameter::keys)) {
             // `inter` also sets this key, and an option takes precedence without a warning.
             if system.name() == "haproxy" && key == "topology.probe_timeout" {
                 continue;
             }
-            for (change, scenario) in with_changed_key(system.text, &key) {
+            for (change, scenario) in with_changed_key(system.text, key) {
                 if has_warning(&scenario) {
                     warned += 1;
                     continue;
