@@ -572,6 +572,7 @@ fn the_ends_of_an_interval_and_the_notes_of_a_long_table_are_complete() {
             "downinter is not simulated",
             "Your settings are the defaults",
         ),
+        ("tune mqtt --nodes=2 --set=detector.timeout=120s", "With your settings", "the defaults"),
     ];
     check("complete", &rows);
 }
