@@ -83,7 +83,7 @@ pub(crate) fn position_of_first_near(
 
 /// The position of the value that is nearest to a guess. The values must ascend.
 fn nearest(values: &[f64], guess: f64) -> usize {
-    values.windows(2).take_while(|pair| pair[0].midpoint(pair[1]) < guess).count()
+    values.array_windows().take_while(|[low, high]| low.midpoint(*high) < guess).count()
 }
 
 #[cfg(test)]

@@ -206,9 +206,9 @@ fn interpret_pings(log: &PingLog) -> (UsualNetwork, Replay) {
     let interval = log.interval();
     replay.separate_silences_at(log.duration, interval);
     // In reverse, because each separation moves the seams after it.
-    for pair in log.entries.windows(2).rev() {
-        if pair[0].sent.file != pair[1].sent.file {
-            replay.separate_silences_at(pair[1].sent.at, interval);
+    for [earlier, later] in log.entries.array_windows().rev() {
+        if earlier.sent.file != later.sent.file {
+            replay.separate_silences_at(later.sent.at, interval);
         }
     }
     (network, replay)

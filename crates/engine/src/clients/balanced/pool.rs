@@ -171,9 +171,9 @@ impl Pool {
         for count in 1..=attempts {
             let mut chance = 1.0;
             let mut still_failing = failing_nodes;
-            for n in 0..count {
+            for (n, recovering) in self.recovering[..count].iter().enumerate() {
                 // The nodes that fail the later attempts fail now, too, but none is tried twice.
-                still_failing -= self.recovering[n];
+                still_failing -= recovering;
                 let later_attempts = (count - 1 - n) as f64;
                 chance *=
                     (still_failing - later_attempts).max(0.0) / (nodes_in_service - later_attempts);
