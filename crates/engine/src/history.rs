@@ -93,7 +93,7 @@ pub(crate) struct PastDegradation {
 pub(crate) struct StatusChange {
     pub time: Time,
     pub node: NodeId,
-    pub statuses: SmallVec<[Status; USUAL_STATUSES]>,
+    pub statuses: SmallVec<Status, USUAL_STATUSES>,
 }
 
 /// Few nodes have more statuses at once.
@@ -244,7 +244,7 @@ impl History {
     }
 }
 
-fn statuses_of(condition: Condition) -> SmallVec<[Status; USUAL_STATUSES]> {
+fn statuses_of(condition: Condition) -> SmallVec<Status, USUAL_STATUSES> {
     let mut statuses = SmallVec::from_iter(condition.paused.iter().map(Status::Paused));
     match condition.process {
         ProcessState::Running if condition.hangs => statuses.push(Status::Hung),

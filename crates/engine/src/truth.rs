@@ -54,7 +54,7 @@ pub(crate) struct Truth {
 /// All from which the condition of a node follows.
 #[derive(Default)]
 struct Troubles {
-    faults: SmallVec<[NodeFault; 1]>,
+    faults: SmallVec<NodeFault, 1>,
     kill: Option<Kill>,
     /// Whether the node has left the cluster because its application has stalled for too long.
     has_reached_stall_limit: bool,

@@ -4,7 +4,7 @@
 //! can raise hundreds of these counters. As bits of a `u64` *word*, 64 entries are handled in one
 //! step. For example, the entries 0, 2 and 65 are the two words `[0b101, 0b10]`.
 
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 /// How many entries a word has.
 pub(crate) const ENTRIES_PER_WORD: usize = u64::BITS as usize;
@@ -14,7 +14,7 @@ const INLINE_WORDS: usize = 16;
 
 /// Some of the entries of a table. Sets that are combined must belong to tables of the same size.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct EntrySet(SmallVec<[u64; INLINE_WORDS]>);
+pub(crate) struct EntrySet(SmallVec<u64, INLINE_WORDS>);
 
 impl EntrySet {
     /// An empty set for a table of this size.
@@ -26,11 +26,15 @@ impl EntrySet {
     /// An empty set with this many words.
     #[inline(always)]
     pub(crate) fn with_words(word_count: usize) -> EntrySet {
-        // A buffer of a known size is cleared without a call of a function.
-        EntrySet(match word_count {
-            ..=INLINE_WORDS => SmallVec::from_buf_and_len([0; INLINE_WORDS], word_count),
-            _ => smallvec![0; word_count],
-        })
+        if word_count > INLINE_WORDS {
+            return EntrySet(SmallVec::from(vec![0; word_count]));
+        }
+
+        // A buffer of a known size is cleared without a call of a function. `inline_with_length`
+        // would copy it word by word, which costs gossip a tenth more instructions.
+        let mut words = SmallVec::inline([0; INLINE_WORDS]);
+        words.truncate(word_count);
+        EntrySet(words)
     }
 
     /// The set of the `chosen` entries of a table of this size.

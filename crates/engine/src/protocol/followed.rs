@@ -37,7 +37,7 @@ const USUAL_ENTRIES: usize = 112;
 
 /// A 16-bit word for each entry, such as its heartbeat counter. The words of a usual sample need no
 /// allocation, so they are loaded together with their node.
-pub(crate) type WordPerEntry = SmallVec<[u16; USUAL_ENTRIES]>;
+pub(crate) type WordPerEntry = SmallVec<u16, USUAL_ENTRIES>;
 
 /// The followed members. Each has an entry in the tables.
 ///

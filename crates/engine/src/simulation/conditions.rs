@@ -16,7 +16,7 @@ use crate::truth::{Change, Condition};
 /// Calculates the conditions of all nodes to which something has happened, and acts on the changes.
 #[inline(never)]
 pub(super) fn update(run: &mut EventLoop<'_, impl FullTopology, impl Detector>) {
-    let mut changes = SmallVec::<[Change; 1]>::new();
+    let mut changes = SmallVec::<Change, 1>::new();
     let mut ended_pauses = Vec::new();
     while let Some(change) = run.state.next_change() {
         take_effect(run, change);

@@ -16,7 +16,7 @@ use smallvec::SmallVec;
 use crate::clients::FailureCause;
 
 /// Numbers or rates of requests: first attempts at index 0, first retries at index 1, and so on.
-pub(super) type Attempts = SmallVec<[f64; 4]>;
+pub(super) type Attempts = SmallVec<f64, 4>;
 
 /// The requests that have reached a node in one step.
 #[derive(Clone)]

@@ -17,8 +17,6 @@
 
 use std::collections::VecDeque;
 
-use smallvec::smallvec;
-
 use super::queue::{Attempts, Batch, RequestQueue, total};
 use super::steps::Steps;
 use crate::clients::links::FailureShares;
@@ -67,7 +65,7 @@ pub(super) struct Server {
 
 impl Server {
     pub(super) fn new(clients: &Clients, attempts: usize) -> Server {
-        let zeros: Attempts = smallvec![0.0; attempts];
+        let zeros = Attempts::from_iter(std::iter::repeat_n(0.0, attempts));
         Server {
             capacity: clients.capacity_per_s(),
             max_backlog: clients.backlog.map_or(0.0, f64::from),

@@ -30,8 +30,6 @@
 
 use std::borrow::Cow;
 
-use smallvec::smallvec;
-
 use crate::protocol::entry_set::{ENTRIES_PER_WORD, EntrySet};
 use crate::protocol::followed::WordPerEntry;
 use crate::protocol::prefetch::prefetch_all;
@@ -61,7 +59,7 @@ pub(super) fn counter_in(words: &[u16], len: usize, entry: usize) -> u32 {
 impl Counters {
     /// All counters are zero.
     pub(super) fn new(len: usize, has_leaves: bool) -> Counters {
-        Counters { len: len as u32, has_leaves, words: smallvec![0; len] }
+        Counters { len: len as u32, has_leaves, words: std::iter::repeat_n(0, len).collect() }
     }
 
     #[inline]

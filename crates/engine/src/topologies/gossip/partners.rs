@@ -10,7 +10,7 @@ use smallvec::SmallVec;
 use crate::protocol::{NodeId, Random};
 
 /// Ids of members. There are usually three partners and one excluded member, which fit inline.
-type MemberIds = SmallVec<[u32; 4]>;
+type MemberIds = SmallVec<u32, 4>;
 
 /// The partners of the current round, and the members that are never chosen.
 pub(super) struct Partners {
@@ -29,7 +29,7 @@ pub(super) struct SeededCluster {
 
 impl Partners {
     pub(super) fn new(me: NodeId) -> Partners {
-        Partners { selected: MemberIds::new(), excluded: MemberIds::from_slice(&[me.0]) }
+        Partners { selected: MemberIds::new(), excluded: MemberIds::from(&[me.0]) }
     }
 
     /// Excludes a member from the random choice, or includes it again.

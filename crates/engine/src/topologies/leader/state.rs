@@ -88,7 +88,7 @@ impl MemberState {
     }
 
     fn write_to(&self, disk: &mut Vec<u8>) {
-        *disk = postcard::to_stdvec(&(self.term, self.has_voted)).expect("numbers can be written");
+        *disk = postcard::to_vec(&(self.term, self.has_voted)).expect("numbers can be written");
     }
 
     #[inline]

@@ -42,7 +42,7 @@ impl Store {
     }
 
     fn save(&self, context: &mut impl Context<Lease>) {
-        *context.disk() = postcard::to_stdvec(self).expect("numbers can be written");
+        *context.disk() = postcard::to_vec(self).expect("numbers can be written");
     }
 
     #[inline]

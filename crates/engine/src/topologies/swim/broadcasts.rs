@@ -30,7 +30,7 @@ const SHORT_BACKLOG_MESSAGES: usize = 2;
 const BROADCASTS_PER_CACHE_LINE: usize = CACHE_LINE / size_of::<Broadcast>();
 
 /// The updates of one message.
-pub(super) type Updates = SmallVec<[Update; USUAL_UPDATES]>;
+pub(super) type Updates = SmallVec<Update, USUAL_UPDATES>;
 
 /// The updates that a member still sends to others, each a limited number of times. There is at
 /// most one per member: a new update replaces the old one.

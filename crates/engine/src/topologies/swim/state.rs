@@ -92,7 +92,7 @@ pub(super) struct Suspicion {
     started: Time,
     /// Who suspected it first.
     suspected_by: NodeId,
-    confirmed_by: SmallVec<[NodeId; USUAL_CONFIRMATIONS]>,
+    confirmed_by: SmallVec<NodeId, USUAL_CONFIRMATIONS>,
     /// When the member is declared dead.
     pub(super) deadline: Time,
     /// Whether my own probe has failed, or I only know of the suspicion from others.

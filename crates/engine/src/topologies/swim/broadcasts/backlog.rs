@@ -117,7 +117,7 @@ impl Backlog {
 
     /// Fills `taken` with up to `room` updates for one message.
     pub(super) fn take_updates(&mut self, room: usize, taken: &mut Updates) {
-        let mut sent = SmallVec::<[Group; USUAL_UPDATES]>::new();
+        let mut sent = SmallVec::<Group, USUAL_UPDATES>::new();
         while taken.len() < room
             && let Some(group) = self.groups.pop()
         {
