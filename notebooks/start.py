@@ -13,7 +13,7 @@ ENVIRONMENT = NOTEBOOKS / ".environment"
 PYTHON = ENVIRONMENT / ("Scripts/python.exe" if os.name == "nt" else "bin/python")
 # This file only exists if the installation was completed.
 INSTALLED = ENVIRONMENT / "installed"
-OLDEST_PYTHON = (3, 11)
+OLDEST_PYTHON = (3, 15)
 
 
 def main() -> None:

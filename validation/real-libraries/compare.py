@@ -69,7 +69,7 @@ class Summary:
     variance: float | None
     count: int
 
-    def agrees_with(self, model: "Summary", metric: str, slack_s: float) -> bool:
+    def agrees_with(self, model: Summary, metric: str, slack_s: float) -> bool:
         if metric.endswith("(s)"):
             slack = slack_s
         else:

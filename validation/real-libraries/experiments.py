@@ -77,16 +77,16 @@ class Experiment:
         """The gaps are no whole seconds, so that the faults meet all phases."""
         return {FIRST_VICTIM + number: round(self.warmup + 1 + number * gap, 3) for number in range(count)}
 
-    def with_crashes(self, count: int, gap: float, seconds: int) -> "Experiment":
+    def with_crashes(self, count: int, gap: float, seconds: int) -> Experiment:
         return replace(self, fault="crash", seconds=seconds, crashes=self.series(count, gap))
 
-    def with_pauses(self, pause: int, count: int, gap: float, seconds: int) -> "Experiment":
+    def with_pauses(self, pause: int, count: int, gap: float, seconds: int) -> Experiment:
         return replace(self, fault=f"pause {pause} s", seconds=seconds, pause=pause, pauses=self.series(count, gap))
 
-    def with_loss(self, percent: int, seconds: int) -> "Experiment":
+    def with_loss(self, percent: int, seconds: int) -> Experiment:
         return replace(self, fault=f"loss {percent} %", seconds=seconds, loss_percent=percent)
 
-    def with_partition(self, nodes: int, length: int, seconds: int) -> "Experiment":
+    def with_partition(self, nodes: int, length: int, seconds: int) -> Experiment:
         return replace(self, fault="partition", seconds=seconds, partition=Partition(nodes, self.warmup + 1, length))
 
     def settings(self) -> list[str]:

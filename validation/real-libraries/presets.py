@@ -68,7 +68,7 @@ class Membership(Experiment):
         # Reconnecting is a feature of Serf, not of memberlist.
         return [*values, "topology.reconnect_interval=0s", f"faults=[{{{fault},at='{self.warmup + BEFORE_FAULT}s'}}]"]
 
-    def with_split(self, seconds: int) -> "Membership":
+    def with_split(self, seconds: int) -> Membership:
         watched = BEFORE_FAULT + seconds + WATCHED_AFTER_SPLIT
         return replace(self, fault=f"split {seconds}", split=seconds, seconds=watched)
 

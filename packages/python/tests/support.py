@@ -5,13 +5,10 @@ import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
 
 import psutil
 
 from hbsim._program import program
-
-T = TypeVar("T")
 
 # A simulation of many hours, which a test must stop.
 ENDLESS = 'hbsim.run("swim", {"duration": "1d"}, replications=1000)'
@@ -27,7 +24,7 @@ def files_in(folder: str) -> dict[str, bytes]:
     return {file.name: file.read_bytes() for file in files}
 
 
-def wait_for(condition: Callable[[], T | None]) -> T:
+def wait_for[T](condition: Callable[[], T | None]) -> T:
     deadline = time.monotonic() + 120
     while not (result := condition()):
         assert time.monotonic() < deadline, "it has not happened"

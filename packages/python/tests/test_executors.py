@@ -130,7 +130,7 @@ def test_dask_repeats_a_shard_whose_program_is_killed(dask: Client, monkeypatch:
         """Runs on each worker. A program is killed while it waits for its input, so it cannot finish first."""
         start = subprocess.Popen
 
-        def start_and_kill(arguments: list[str], **options: Any) -> "subprocess.Popen[str]":
+        def start_and_kill(arguments: list[str], **options: Any) -> subprocess.Popen[str]:
             kills = len(list(folder.glob("killed-*")))
             if arguments[1:3] != ["shard", "1/2"] or kills == 2:
                 return start(arguments, **options)

@@ -52,7 +52,7 @@ def program() -> str:
     raise Error("the program hbsim is missing; install the package again")
 
 
-def progress_bar(total: int, *, hidden: bool = False) -> "tqdm[NoReturn]":
+def progress_bar(total: int, *, hidden: bool = False) -> tqdm[NoReturn]:
     """A bar that only appears in terminals and notebooks, and only if the work takes a while."""
     is_notebook = "ipykernel" in sys.modules
     return tqdm(
@@ -87,7 +87,7 @@ def call(arguments: Sequence[str], *, stdin: str = "", show_progress: bool = Tru
         return Output(output_file.read().decode(), missed_goal=process.returncode == MISSED_GOAL)
 
 
-def start(arguments: Sequence[str], input_file: IO[bytes], output_file: IO[bytes]) -> "subprocess.Popen[str]":
+def start(arguments: Sequence[str], input_file: IO[bytes], output_file: IO[bytes]) -> subprocess.Popen[str]:
     """Starts the program, with a pipe for its standard error."""
     try:
         return subprocess.Popen(
@@ -107,7 +107,7 @@ def start(arguments: Sequence[str], input_file: IO[bytes], output_file: IO[bytes
         raise Error("the changes are too long for a command line: put long lists into the scenario itself") from None
 
 
-def stop(process: "subprocess.Popen[str]") -> None:
+def stop(process: subprocess.Popen[str]) -> None:
     """The program cleans up and ends when nobody reads its progress. On Windows, `terminate` would not let it."""
     if process.stderr:
         process.stderr.close()
