@@ -27,6 +27,10 @@ jobs:
           - --exhaustive windows
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: packages/web/package.json
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo apt-get update && sudo apt-get install --yes parallel
       - run: sudo apt-get install --yes --no-install-recommends gcc-mingw-w64-x86-64 wine wine64

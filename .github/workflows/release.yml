@@ -15,6 +15,10 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: packages/web/package.json
       - run: sudo apt-get update && sudo apt-get install --yes qemu-user libc6-arm64-cross
       - run: .ci/release --windows
       - uses: actions/upload-artifact@v4
@@ -32,8 +36,6 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
-        with:
-          python-version: "3.11"
       - uses: actions/download-artifact@v5
         with:
           name: dist

@@ -20,6 +20,9 @@ jobs:
       pages: read
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: packages/web/package.json
       - uses: mamba-org/setup-micromamba@v2
       - id: pages
         uses: actions/configure-pages@v5

@@ -33,7 +33,7 @@ function foldTask(editor: EditorView) {
 export function Editor(props: Props) {
   const { name, text, failure } = props;
   const parent = useRef<HTMLDivElement>(null);
-  const view = useRef<EditorView>();
+  const view = useRef<EditorView>(undefined);
   const latest = useRef(props);
   latest.current = props;
 

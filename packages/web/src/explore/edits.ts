@@ -22,8 +22,8 @@ export function isEdited(key: string, before: Values, after: Values): boolean {
  * Call the result with each edited text, because opening another link must not take anything back.
  */
 export function useLastChangeWins({ link, change }: LinkProps, asWritten?: Description): (edited: string) => void {
-  const lastValid = useRef<Description>();
-  const lastEdit = useRef<string>();
+  const lastValid = useRef<Description>(undefined);
+  const lastEdit = useRef<string>(undefined);
 
   useLayoutEffect(() => {
     if (!asWritten) return;

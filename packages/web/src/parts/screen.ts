@@ -21,7 +21,7 @@ export function useSize<E extends HTMLElement>() {
 }
 
 /** Whether an element is on the screen, or within this margin around it. */
-export function useOnScreen(ref: RefObject<HTMLElement>, rootMargin = "0px"): boolean {
+export function useOnScreen(ref: RefObject<HTMLElement | null>, rootMargin = "0px"): boolean {
   const [isOnScreen, setOnScreen] = useState(false);
   useLayoutEffect(() => {
     const follow = (entries: IntersectionObserverEntry[]) => setOnScreen(Boolean(entries.at(-1)?.isIntersecting));
