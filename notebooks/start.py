@@ -38,6 +38,9 @@ def open_jupyterlab(options: list[str]) -> None:
 def install(wheel: Path | None) -> None:
     if sys.version_info < OLDEST_PYTHON:
         sys.exit("error: the notebooks need Python {}.{} or later".format(*OLDEST_PYTHON))
+    # venv would keep the Python with which the environment was made.
+    if PYTHON.exists() and subprocess.call([PYTHON, "-c", f"import sys; sys.exit(sys.version_info < {OLDEST_PYTHON})"]):
+        sys.exit(f"error: {ENVIRONMENT} was made with an older Python; delete that folder, and try again")
     if wheel and not wheel.is_file():
         sys.exit(f"error: there is no file {wheel}")
     if not wheel and not shutil.which("cargo"):
