@@ -7,7 +7,7 @@ use crate::random::{INTERVAL, Latency, MEDIAN_LATENCY, SIGMA, in_seconds};
 /// The mean of the minimum of three standard normal variables, −3 / (2 √π).
 const LEAST_OF_THREE: f64 = -0.846_284;
 /// The mean of a standard Gumbel variable, the limit of the maximum of many exponential variables.
-const EULER_GAMMA: f64 = 0.577_216;
+const GUMBEL_MEAN: f64 = std::f64::consts::EULER_GAMMA;
 /// The standard deviation of a standard Gumbel variable.
 const GUMBEL_DEVIATION: f64 = 1.282_550;
 
@@ -61,5 +61,5 @@ fn spread_s(nodes: f64) -> f64 {
     for _ in 0..50 {
         growth = rate * libm::exp(-growth * Latency::mean_s());
     }
-    libm::log(nodes / FANOUT as f64) / growth + (libm::log(nodes) + EULER_GAMMA) / rate
+    libm::log(nodes / FANOUT as f64) / growth + (libm::log(nodes) + GUMBEL_MEAN) / rate
 }
