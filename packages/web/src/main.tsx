@@ -61,7 +61,8 @@ function Page() {
 
   /** The address that the page has last read or written. */
   const knownHash = useRef(location.hash);
-  useEffect(() => {
+  // A plain effect would miss a link that is followed before the first paint.
+  useLayoutEffect(() => {
     const follow = ({ newURL }: HashChangeEvent) => {
       const { hash } = new URL(newURL);
       knownHash.current = hash;

@@ -115,6 +115,16 @@ test("the arrow keys lead through all figures, and back to the essay", async ({ 
   await expect(page.locator("article").locator(figure(page, "cascade"))).toBeInViewport();
 });
 
+test("a key that is pressed before the first paint turns the slide", async ({ page }) => {
+  await page.addInitScript(() => {
+    // Without frames and timers, nothing runs that waits for a paint.
+    Object.assign(window, { requestAnimationFrame: () => 0, setTimeout: () => 0 });
+  });
+  await open(page, "#/learn?figure=heartbeat");
+  await page.keyboard.press("ArrowRight");
+  await expect(figure(page, "timeout")).toBeAttached();
+});
+
 test("a reader returns to the same place", async ({ page }) => {
   await open(page);
   await (await show(page, "monitor")).getByRole("link", { name: /^Show alone/ }).click();
