@@ -138,8 +138,9 @@ fn a_text_in_markdown_becomes_no_heading_no_tag_no_code_and_no_other_character()
         ("# text", r"\# text"),
         ("www.example.org/<h1>", "www.example.org/&lt;h1>"),
         ("~~~", r"\~\~\~"),
-        ("&rlm;text", r"\&rlm;text"),
-        ("# &#x202e;text", r"\# \&\#x202e;text"),
+        ("&rlm;text", "&amp;rlm;text"),
+        ("www.example.org/&rlm;", "www.example.org/&amp;rlm;"),
+        ("# &#x202e;text", r"\# &amp;\#x202e;text"),
     ] {
         let report = Report::of_blocks(vec![Block::Paragraph(text.to_owned())]);
         assert_eq!(report.to_markdown(false).trim_end(), expected);

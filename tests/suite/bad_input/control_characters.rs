@@ -176,7 +176,7 @@ fn markdown_cannot_spell_a_mark_of_direction() {
     let mut scenario = scenario_for("run");
     scenario["about"] = "# &#x202e;text".into();
     let markdown = output_of("run --all --format markdown", &scenario).stdout;
-    assert!(markdown.lines().any(|line| line == r"\# \&\#x202e;text"), "{markdown}");
+    assert!(markdown.lines().any(|line| line == r"\# &amp;\#x202e;text"), "{markdown}");
 }
 
 /// Otherwise a command might end with an error before it prints any of the texts.
