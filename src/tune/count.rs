@@ -126,6 +126,11 @@ fn longest_affordable_duration(scenario: &Scenario, setting: &Setting, runs: u32
 /// The key of the timeout, with its value in a setting and twice that value, as an argument of
 /// `--sweep`: `detector.timeout=9s,18s`. `None` if twice the value is not valid.
 fn timeout_and_its_double(settings: &Settings, setting: &Setting) -> Option<Assignment> {
+    // Even its present value would give other keys than those that `tune` has judged.
+    if settings.current.contradiction.is_some() {
+        return None;
+    }
+
     // If a detector counts misses, its margin is only a part of the timeout. So double the misses.
     // Any other key stays as it is.
     let key = settings.timeouts.key.replace("detector.margin", "detector.misses");

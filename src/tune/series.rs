@@ -58,6 +58,9 @@ pub(super) fn series(settings: &Settings, goals: &Goals) -> Vec<Setting> {
 
 /// The defaults of a real system. `None` without parameters, or if a key overrules one.
 pub(super) fn defaults(settings: &Settings) -> Option<Setting> {
+    if settings.current.contradiction.is_some() {
+        return None;
+    }
     let changes = to_defaults(settings, |_| true);
     let setting = settings.setting(&changes).ok()?;
     let has_defaults = !changes.is_empty() && changes.iter().all(|change| setting.has(change));

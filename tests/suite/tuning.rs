@@ -151,7 +151,8 @@ fn short_crashes_of_a_random_node_do_not_hide_the_detection_time() {
 
 #[test]
 fn tune_names_a_change_that_is_not_in_a_parameter_of_the_system() {
-    let own_detector = "--set detector={kind='timeout',timeout='9s'}";
+    // With another kind of detector, the preset no longer has the parameters of its system.
+    let own_detector = "--set detector=misses --set detector.misses=9";
     let result =
         json_of("", &format!("tune vrrp --nodes 4 --in {QUIET} {own_detector} --detect 5s"));
     assert!(
@@ -163,12 +164,13 @@ fn tune_names_a_change_that_is_not_in_a_parameter_of_the_system() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn two_spellings_of_one_setting_get_the_same_advice() {
+    // An option cannot give the key beside a goal, but a copy of the preset can.
+    let preset = include_str!("../../scenarios/systems/cassandra.toml");
+    let copy = preset.replace("threshold = 8.0", "threshold = 12.0");
     let [by_parameter, by_key] =
-        ["phi_convict_threshold=12", "detector.threshold=12"].map(|setting| {
-            let result = json_of(
-                "",
-                &format!("tune cassandra --nodes 3 --in {QUIET} --detect 15s --set {setting}"),
-            );
+        [(preset, " --set phi_convict_threshold=12"), (&copy, "")].map(|(scenario, setting)| {
+            let result =
+                json_of(scenario, &format!("tune - --nodes 3 --in {QUIET} --detect 15s{setting}"));
             assert_eq!(
                 result["recommendation"]["misses"],
                 serde_json::json!([]),

@@ -122,15 +122,22 @@ const SMALL: &str = "duration = '1m'\ncluster.nodes = 4
 fn real_systems_and_compared_topologies_can_be_repeated() {
     for (line, again) in [
         ("run redis-cluster --set=topology.quorum=1", "run scenario.toml"),
-        (
-            "sweep erlang --set=topology.interval=1s --sweep=net_ticktime=8,20",
-            "sweep scenario.toml",
-        ),
+        ("sweep erlang --set=detector.misses=3 --sweep=net_ticktime=8,20", "sweep scenario.toml"),
+        ("sweep erlang --set=net_ticktime=8 --sweep=detector.misses=3,5", "sweep scenario.toml"),
         ("compare s.toml --topologies=pull --in=office.toml", "compare scenarios"),
     ] {
         let line = format!("{line} --replications=1");
         let [first, second] = answers("others", SMALL, &line, again).expect(&line);
         assert_eq!(digest(&first), digest(&second), "{line}");
+    }
+}
+
+#[test]
+fn tune_stores_a_command_for_a_real_system_that_it_accepts() {
+    for options in ["--set=detector=timeout --survive=30s", "--set=topology.interval=5s"] {
+        let line = format!("tune zookeeper-session --nodes=2 {options} --format=csv");
+        let [first, second] = answers("tune-system", SMALL, &line, "").expect(&line);
+        assert_eq!(first, second, "{line}");
     }
 }
 

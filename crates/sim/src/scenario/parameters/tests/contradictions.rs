@@ -1,16 +1,19 @@
-//! The warning that the keys of a scenario are not those of its parameters. It must never come with
-//! a system's own settings, and always before a false line of configuration.
+//! Keys that contradict the settings of a real system. Options cannot give both. Otherwise there is
+//! a warning, which must never come with a system's own settings, and always before a false line of
+//! configuration.
 
 use std::collections::BTreeSet;
 
-use hbsim_base::config::Document;
 use hbsim_base::config::formula::{FormulaValue, PathLookup};
+use hbsim_base::config::{Assignment, Document};
 use hbsim_base::units::Span;
 use hbsim_test_support::built_in;
 use toml::Value;
 
 use super::read;
-use crate::scenario::{Parameter, Scenario};
+use crate::scenario::parameters::NODES;
+use crate::scenario::{Parameter, Scenario, set_from_argument};
+use crate::sweep::Sweep;
 
 /// Most of these give odd values, so that formulas have to round.
 const FACTORS: [f64; 8] = [0.0, 0.013, 0.37, 0.5, 0.9, 1.3, 2.0, 7.7];
@@ -76,9 +79,94 @@ fn the_settings_of_a_system_never_cause_the_warning() {
     }
 }
 
-/// The valid scenarios in which a key of a system has a multiple of its value. Each change is made
-/// twice: with an option, and in a copy of the file.
-fn with_changed_key(text: &str, key: &str) -> Vec<(String, Scenario)> {
+/// The keys that the settings of a system stand for or set. Redis Cluster also has a key in `sets`
+/// that only follows the number of nodes.
+fn keys_of_settings(parameters: &[Parameter]) -> BTreeSet<&str> {
+    let mut keys = BTreeSet::new();
+    for parameter in parameters {
+        keys.extend(parameter.equals.paths.iter().map(|path| path.name.as_str()));
+        for dependent in &parameter.sets {
+            let mut paths = dependent.formulas().flat_map(|formula| &formula.paths);
+            if paths.any(|path| path.name != NODES) {
+                keys.insert(&dependent.key);
+            }
+        }
+    }
+    keys
+}
+
+/// For each parameter, a valid argument of `--set` that changes it.
+fn changed_settings(system: &str, parameters: &[Parameter]) -> Vec<String> {
+    let mut settings = Vec::new();
+    for parameter in parameters {
+        let changes_it = |choice: &String| {
+            let Ok(scenario) = read(system, choice) else { return false };
+            let mut changed =
+                scenario.parameters.iter().filter(|one| one.changed_value().is_some());
+            changed.any(|one| one.name == parameter.name)
+        };
+        settings.extend(choices(parameter).into_iter().rfind(changes_it));
+    }
+    settings
+}
+
+#[test]
+fn a_setting_beside_a_key_that_it_sets_is_refused() {
+    let mut refused = 0;
+    for system in built_in::systems() {
+        let unchanged = read(system.path, "").expect(system.path);
+        let old_keys = unchanged.to_document().expect(system.path);
+        for setting in changed_settings(system.path, &unchanged.parameters) {
+            let changed = read(system.path, &setting).expect(&setting);
+            let new_keys = changed.to_document().expect(&setting);
+
+            for key in keys_of_settings(&unchanged.parameters) {
+                let [old, new] =
+                    [&old_keys, &new_keys].map(|keys| Some(keys.at(key)?.kind.to_string()));
+                let Some(value) = new.filter(|new| Some(new) != old.as_ref()) else { continue };
+
+                // Even the value that the setting gives is refused.
+                let direct = format!("{key}={value}");
+                let expected = format!("sets {key}, which is also set directly");
+                for (set, swept) in [
+                    (vec![&setting, &direct], vec![]),
+                    (vec![&direct, &setting], vec![]),
+                    (vec![&setting], vec![&direct]),
+                    (vec![&direct], vec![&setting]),
+                    (vec![], vec![&setting, &direct]),
+                ] {
+                    let error = check_sweep(system.text, &set, &swept).err().unwrap_or_default();
+                    assert!(
+                        error.contains(&expected),
+                        "{} {set:?} {swept:?}: {error}",
+                        system.path
+                    );
+                }
+                refused += 1;
+            }
+        }
+    }
+    assert!(refused > 150, "{refused}");
+}
+
+/// Checks a scenario with these arguments of `--set` and `--sweep`.
+fn check_sweep(text: &str, set: &[&String], swept: &[&String]) -> Result<(), String> {
+    let mut document = Document::parse("preset", text)?;
+    for argument in set {
+        let Assignment { key, value } = Assignment::parse("--set", argument)?;
+        set_from_argument(&mut document, argument, &key, &value)?;
+    }
+    let mut axes = Vec::new();
+    for argument in swept {
+        axes.push(Assignment::parse("--sweep", argument)?);
+    }
+    let sweep = Sweep::extract(&mut document, &axes, &[])?;
+    Ok(sweep.cells(&document).check()?)
+}
+
+/// The valid scenarios in which a key of a system has a multiple of its value, beside a `setting`
+/// unless that is empty. Each change is made twice: with an option, and in a copy of the file.
+fn with_changed_key(text: &str, key: &str, setting: &str) -> Vec<(String, Scenario)> {
     let unchanged = Document::parse("preset", text).expect("it is TOML");
     let mut scenarios = Vec::new();
     for factor in FACTORS {
@@ -91,9 +179,12 @@ fn with_changed_key(text: &str, key: &str) -> Vec<(String, Scenario)> {
         with_option.set(&change).expect(&change);
         let copy = Document::parse("copy", &with_option.to_toml()).expect(&change);
 
-        for (place, document) in [("option", with_option), ("copy", copy)] {
+        for (place, mut document) in [("option", with_option), ("copy", copy)] {
+            if let Some((name, value)) = setting.split_once('=') {
+                set_from_argument(&mut document, setting, name, value).expect(setting);
+            }
             if let Ok(scenario) = Scenario::read(&document) {
-                scenarios.push((format!("{change} ({place})"), scenario));
+                scenarios.push((format!("{change} ({place}) {setting}"), scenario));
             }
         }
     }
@@ -144,18 +235,21 @@ fn a_changed_key_causes_the_warning_unless_the_named_settings_give_the_same_keys
     let mut compared = 0;
     for system in built_in::systems() {
         let parameters = read(system.path, "").expect(system.path).parameters;
-        for key in BTreeSet::from_iter(parameters.iter().flat_map(Parameter::keys)) {
-            // `inter` also sets this key, and an option takes precedence without a warning.
-            if system.name() == "haproxy" && key == "topology.probe_timeout" {
-                continue;
-            }
-            for (change, scenario) in with_changed_key(system.text, key) {
+        let settings = [vec![String::new()], changed_settings(system.path, &parameters)].concat();
+        for key in keys_of_settings(&parameters) {
+            let scenarios =
+                settings.iter().flat_map(|setting| with_changed_key(system.text, key, setting));
+            for (change, scenario) in scenarios {
                 if has_warning(&scenario) {
                     warned += 1;
                     continue;
                 }
-                // `run` names no settings then. That happens if the key amounts to 2.5 retries.
-                if scenario.changed_parameters().is_empty() {
+                // `run` has no line for a key that amounts to 2.5 retries, and no lines at all if no
+                // setting has changed.
+                let lacks_line = scenario.parameters.iter().any(|one| {
+                    one.equals.as_path().as_deref() == Some(key) && one.usable_value().is_none()
+                });
+                if lacks_line || scenario.changed_parameters().is_empty() {
                     continue;
                 }
 
@@ -170,11 +264,6 @@ fn a_changed_key_causes_the_warning_unless_the_named_settings_give_the_same_keys
         }
     }
 
-    // etcd rounds this setting down to whole ticks, which gives 900 ms. There is no warning, because
-    // the option is also a dependent key.
-    let rounded = "etcd-raft topology.election_timeout.0=810000000ns (option): \
-        heartbeat-interval=100 election-timeout=1090";
-    false_settings.retain(|case| case != rounded);
     assert!(false_settings.is_empty(), "{}", false_settings.join("\n"));
     assert!(warned > 100 && compared > 100, "{warned} warned, {compared} compared");
 }
