@@ -1,10 +1,11 @@
 //! The scenario with one of the compared topologies, as `--set topology=…` gives it.
 
-use hbsim_base::config::{Assignment, Document, closest_match};
+use hbsim_base::config::{Assignment, Document, ValueKind, closest_match};
 use hbsim_base::error::{Error, printable};
 use hbsim_sim::model::TopologyConfig;
 use hbsim_sim::scenario::{
     DETECTOR_KIND, KindChange, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds, drop_key,
+    resolve_parameters,
 };
 
 /// Only `centralized` has this key, which doubles its messages.
@@ -20,6 +21,8 @@ pub(crate) struct Variant {
     pub without_acknowledgements: Vec<String>,
     /// The values for `--set` with which `hbsim run` has the same scenario.
     pub changes: Vec<Assignment>,
+    /// With hbsim's keys in place of the settings of a real system.
+    document: Document,
     pub scenario: Scenario,
 }
 
@@ -27,11 +30,13 @@ impl Variant {
     /// The scenario in `document`, with TCP if it needs that. `changes` have led to this document,
     /// so the user's own variant has none.
     pub(crate) fn new(
-        mut document: Document,
+        document: Document,
         mut changes: Vec<Assignment>,
         tried: &TriedKinds,
     ) -> Result<Variant, Error> {
         let as_given = Scenario::read(&document)?;
+        // A setting would bring back the keys that are dropped below.
+        let mut document = resolve_parameters(&document)?.into_owned();
 
         // Otherwise the others would seem cheaper, only because they lack that key.
         let mut without_acknowledgements = Vec::new();
@@ -51,12 +56,16 @@ impl Variant {
             document.set(&tcp.to_string())?;
             changes.push(tcp);
         }
-        let scenario = Scenario::read(&document)?;
+
+        // The document no longer tells which settings were given.
+        let Scenario { parameters, not_simulated, .. } = as_given;
+        let scenario = Scenario { parameters, not_simulated, ..Scenario::read(&document)? };
         Ok(Variant {
             name: scenario.topology.kind(),
             needs_tcp,
             without_acknowledgements,
             changes,
+            document,
             scenario,
         })
     }
@@ -106,6 +115,23 @@ impl Variant {
              list other topologies after --topologies."
         );
         Variant::new(document, changes, tried).map_err(|error| error.with_context(context))
+    }
+
+    /// The keys of its tables that `base` lacks, or has with another value.
+    pub(crate) fn keys_unlike(&self, base: &Document) -> Vec<Assignment> {
+        let mut keys = Vec::new();
+        let ValueKind::Table(tables) = &self.document.root().kind else { return keys };
+        for (table, entry) in tables {
+            let ValueKind::Table(entries) = &entry.value.kind else { continue };
+            for (key, entry) in entries {
+                let path = format!("{table}.{key}");
+                let value = entry.value.kind.without_quotes();
+                if base.at(&path).is_none_or(|old| old.kind.without_quotes() != value) {
+                    keys.push(Assignment::new(&path, value));
+                }
+            }
+        }
+        keys
     }
 }
 

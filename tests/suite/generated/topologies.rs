@@ -3,11 +3,12 @@
 
 use std::fs;
 
+use hbsim_test_support::built_in;
 use hbsim_test_support::generated::{Generated, for_each_scenario};
 use hbsim_test_support::slice::{is_exhaustive, slice};
 
 use crate::csv_table::CsvTable;
-use crate::program::{hbsim_with_input, shell_words, utf8};
+use crate::program::{hbsim, hbsim_ok, hbsim_with_input, shell_words, utf8};
 
 const AS_TABLE: [&str; 3] = ["--format", "csv", "--all-columns"];
 
@@ -81,6 +82,80 @@ fn compare(generated: &Generated) -> bool {
         assert_suggested_sweep_is_valid(&text, &[]);
     }
     true
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn each_command_gives_the_keys_of_its_column_for_all_systems_and_their_settings() {
+    for system in built_in::systems() {
+        let name = system.name();
+        assert_commands_give_keys_of_columns(name, &[]);
+
+        for parameter in built_in::read(name, &[]).parameters {
+            // The system can refuse a value, or need another setting beside it.
+            let values = [2.0 * parameter.default, 0.5 * parameter.default, 1.0];
+            let settings = values.map(|value| {
+                let text = parameter.format(value);
+                format!("{}={}", parameter.name, text.split(" or ").next().unwrap_or_default())
+            });
+            let is_valid = |setting: &&String| {
+                hbsim(&["check", name, "--nodes=5", "--set", setting]).code == Some(0)
+            };
+            if let Some(setting) = settings.iter().find(is_valid) {
+                assert_commands_give_keys_of_columns(name, &[setting]);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_command_that_replaces_a_table_gives_the_keys_of_its_column() {
+    for (system, changes) in [
+        ("mqtt", &["keepalive=120"][..]),
+        // This setting also sets a key that needs acknowledgements.
+        ("kubernetes-node", &["nodeLeaseDurationSeconds=20"]),
+        // The new detector and the election choose their keys by the old timeout.
+        ("mqtt", &["keepalive=120", "detector=misses"]),
+        ("zookeeper-session", &["sessionTimeout=5000", "network.reconnect_on=late-reply"]),
+    ] {
+        assert_commands_give_keys_of_columns(system, changes);
+    }
+}
+
+fn assert_commands_give_keys_of_columns(system: &str, changes: &[&str]) {
+    // Some systems have clients or actions that do not fit an election.
+    let can_elect = hbsim(&["check", system, "--set=topology=leader"]).code == Some(0);
+    let topologies =
+        if can_elect { "centralized,pull,swim,leader" } else { "centralized,pull,swim" };
+
+    let folder = tempfile::tempdir().expect("a folder");
+    let out = folder.path().join("out");
+    let mut compare = vec!["compare", system, "--topologies", topologies];
+    compare.extend(["--nodes=5", "--replications=1"]);
+    compare.extend(changes.iter().flat_map(|change| ["--set", change]));
+    compare.extend(["--out", utf8(&out)]);
+    compare.extend(AS_TABLE);
+    let table = CsvTable::parse(&hbsim_ok(&compare).stdout);
+
+    for (number, row) in (1..).zip(table.rows()) {
+        let topology = row.text("topology");
+        let stored = fs::read_to_string(out.join(format!("scenarios/{number}-{topology}.toml")));
+
+        // A stored scenario has the name of its column.
+        let name = format!("--set=name={topology}");
+        let words = shell_words(row.text("command"));
+        let mut show = vec!["show", "--resolved"];
+        show.extend(words.iter().skip(2).map(String::as_str));
+        show.push(&name);
+        assert_eq!(hbsim_ok(&show).stdout, stored.expect("it is stored"), "{show:?}");
+    }
+}
+
+#[test]
+fn the_suggested_sweep_replaces_the_settings_of_a_system_that_set_the_timeout() {
+    let bfd = built_in::find("bfd").expect("a preset").text;
+    let changes = ["detect-multiplier=2", "cluster.nodes=4", "replications=2", "network.loss=0.2"];
+    assert!(assert_suggested_sweep_is_valid(bfd, &changes));
 }
 
 #[test]
