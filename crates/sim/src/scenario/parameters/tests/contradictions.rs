@@ -12,7 +12,7 @@ use toml::Value;
 
 use super::read;
 use crate::scenario::parameters::NODES;
-use crate::scenario::{Parameter, Scenario, set_from_argument};
+use crate::scenario::{Parameter, Scenario, is_within, set_from_argument};
 use crate::sweep::Sweep;
 
 /// Most of these give odd values, so that formulas have to round.
@@ -266,4 +266,46 @@ fn a_changed_key_causes_the_warning_unless_the_named_settings_give_the_same_keys
 
     assert!(false_settings.is_empty(), "{}", false_settings.join("\n"));
     assert!(warned > 100 && compared > 100, "{warned} warned, {compared} compared");
+}
+
+/// The rows of options in the text of `try`, as the playground turns them into buttons.
+fn suggested_options(text: &str) -> Vec<Vec<&str>> {
+    let mut rows = Vec::new();
+    let mut row = Vec::new();
+    let mut words = text.split_whitespace();
+    while let Some(word) = words.next() {
+        if word == "--set" {
+            let option = words.next().expect("an argument");
+            row.push(option.trim_end_matches([',', '.']).trim_matches('"'));
+        } else {
+            rows.push(std::mem::take(&mut row));
+        }
+    }
+    rows.push(row);
+    rows.retain(|row| !row.is_empty());
+    rows
+}
+
+/// In the playground, such a key would collide with the slider of its setting.
+#[test]
+fn no_suggestion_names_a_key_of_a_setting_or_causes_the_warning() {
+    let mut mistakes = Vec::new();
+    let mut tried = 0;
+    for system in built_in::systems() {
+        let unchanged = read(system.path, "").expect(system.path);
+        let keys = keys_of_settings(&unchanged.parameters);
+        for options in suggested_options(&unchanged.suggestion) {
+            let scenario = read(system.path, &options.join(" ")).expect(system.path);
+            let names_key = options.iter().any(|option| {
+                let (path, _) = option.split_once('=').expect(option);
+                keys.iter().any(|key| is_within(key, path))
+            });
+            if names_key || has_warning(&scenario) {
+                mistakes.push(format!("{} {options:?}", system.name()));
+            }
+            tried += 1;
+        }
+    }
+    assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
+    assert!(tried > 80, "{tried}");
 }
