@@ -133,9 +133,14 @@ fn real_systems_and_compared_topologies_can_be_repeated() {
 }
 
 #[test]
-fn tune_stores_a_command_for_a_real_system_that_it_accepts() {
-    for options in ["--set=detector=timeout --survive=30s", "--set=topology.interval=5s"] {
-        let line = format!("tune zookeeper-session --nodes=2 {options} --format=csv");
+fn the_command_that_tune_stores_for_a_real_system_gives_the_same_answer() {
+    for question in [
+        "zookeeper-session --set=detector=timeout --survive=30s",
+        "zookeeper-session --set=topology.interval=5s",
+        "kubernetes-liveness --set=actions.restart.after=5s",
+        "kafka-consumer --set=loss=0.05 --in=zone",
+    ] {
+        let line = format!("tune {question} --nodes=2 --format=csv");
         let [first, second] = answers("tune-system", SMALL, &line, "").expect(&line);
         assert_eq!(first, second, "{line}");
     }
