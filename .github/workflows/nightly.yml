@@ -26,19 +26,22 @@ jobs:
           - --exhaustive benchmarks
           - --exhaustive windows
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
-      - uses: actions/setup-node@v6
+      - uses: actions/checkout@v7
+      - uses: ./.github/actions/rust
+      - uses: actions/setup-python@v7
+      - uses: actions/setup-node@v7
         with:
           node-version-file: packages/web/package.json
-      - uses: mamba-org/setup-micromamba@v2
-      - run: sudo apt-get update && sudo apt-get install --yes parallel
+      - uses: mamba-org/setup-micromamba@v3
+      # The scripts can only install these themselves if they run as root.
+      - run: sudo apt-get update
+      - run: sudo apt-get install --yes --no-install-recommends fonts-dejavu-core gnuplot-nox librsvg2-bin parallel r-base-core valgrind
       - run: sudo apt-get install --yes --no-install-recommends gcc-mingw-w64-x86-64 wine wine64
         if: contains(matrix.arguments, 'windows')
       # One test mounts a small disk in a namespace of its own.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/all ${{ matrix.arguments }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs-${{ strategy.job-index }}
