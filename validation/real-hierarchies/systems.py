@@ -56,7 +56,9 @@ class Mosquitto(Servers):
 
     def start_top(self, groups: int) -> None:
         source = Path(__file__).with_name("member.c")
-        subprocess.run(["gcc", "-o", self.folder / "member", source, "-lmosquitto"], check=True)
+        # Before GCC 14, C23 only has this name.
+        compiler = ["gcc", "-std=gnu2x", "-Wall", "-Wextra"]
+        subprocess.run([*compiler, "-o", self.folder / "member", source, "-lmosquitto"], check=True)
         self.spawn("top", ["mosquitto"], "user root\nlistener 1884 0.0.0.0\nallow_anonymous true\n")
 
     def start(self, group: int, subject: Subject) -> subprocess.Popen[bytes]:

@@ -15,6 +15,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -22,61 +23,63 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
+#define REAL(name) ((typeof(&name))dlsym(RTLD_NEXT, #name))
 
-static long operations;
+static atomic_long operations;
 
-static int is_in_current_folder(const char *path) {
+enum outcome { SUCCEEDS, FAILS, FAILS_AFTER_HALF };
+
+static bool is_in_current_folder(const char *path) {
     char here[4096];
-    if (path[0] != '/') return 1;
-    if (!getcwd(here, sizeof here)) return 0;
+    if (path[0] != '/') return true;
+    if (!getcwd(here, sizeof here)) return false;
     size_t length = strlen(here);
     return strncmp(path, here, length) == 0 && (path[length] == '/' || path[length] == 0);
 }
 
-static int is_counted(int fd) {
+static bool is_counted(int fd) {
     char link[64] = "/proc/self/fd/", path[4096];
     char digits[16];
     int count = 0;
     unsigned rest = (unsigned)fd;
-    if (fd <= 2) return 0;
+    if (fd <= 2) return false;
     do digits[count++] = (char)('0' + rest % 10); while (rest /= 10);
     char *to = link + strlen(link);
     while (count) *to++ = digits[--count];
     ssize_t length = readlink(link, path, sizeof path - 1);
-    if (length <= 0 || path[0] != '/') return 0;
+    if (length <= 0 || path[0] != '/') return false;
     path[length] = 0;
     return is_in_current_folder(path);
 }
 
-static int is_folder(int fd) {
+static bool is_folder(int fd) {
     struct stat about;
     return fstat(fd, &about) == 0 && S_ISDIR(about.st_mode);
 }
 
-/* Counts an operation. Returns 0 if it shall succeed, 1 if it shall fail, and 2 if half of it shall be done first. */
-static int count_operation(void) {
+/* Counts an operation, and decides what becomes of it. */
+static enum outcome count_operation() {
     const char *at = getenv("FAULT_AT"), *how = getenv("FAULT_HOW"), *mark = getenv("FAULT_MARK");
-    if (!at || !how) return 0;
-    long number = __atomic_add_fetch(&operations, 1, __ATOMIC_SEQ_CST), fault_at = atol(at);
-    if (number != fault_at && !(number > fault_at && strcmp(how, "full") == 0)) return 0;
+    if (!at || !how) return SUCCEEDS;
+    long number = ++operations, fault_at = atol(at);
+    if (number != fault_at && !(number > fault_at && strcmp(how, "full") == 0)) return SUCCEEDS;
     if (mark) {
         int fd = REAL(open64)(mark, O_CREAT | O_WRONLY, 0644);
         if (fd >= 0) close(fd);
     }
     if (strcmp(how, "kill") == 0) kill(getpid(), SIGKILL);
     errno = ENOSPC;
-    return strncmp(how, "torn", 4) == 0 ? 2 : 1;
+    return strncmp(how, "torn", 4) == 0 ? FAILS_AFTER_HALF : FAILS;
 }
 
-static int ends_by_kill(void) {
+static bool ends_by_kill() {
     const char *how = getenv("FAULT_HOW");
     return how && strcmp(how, "torn-kill") == 0;
 }
 
 /* For operations that cannot be done by half. */
-static int fails(void) {
-    int fault = count_operation();
+static bool fails() {
+    bool fault = count_operation() != SUCCEEDS;
     if (fault && ends_by_kill()) kill(getpid(), SIGKILL);
     return fault;
 }
@@ -85,16 +88,16 @@ static ssize_t write_half(int fd, const void *bytes, size_t count) {
     /* As on a real disk, the next call fails. */
     ssize_t written = REAL(write)(fd, bytes, count / 2);
     if (ends_by_kill()) kill(getpid(), SIGKILL);
-    __atomic_sub_fetch(&operations, 1, __ATOMIC_SEQ_CST);
+    operations--;
     setenv("FAULT_HOW", "full", 1);
     return written;
 }
 
 ssize_t write(int fd, const void *bytes, size_t count) {
     if (is_counted(fd)) {
-        int fault = count_operation();
-        if (fault == 2 && count > 1) return write_half(fd, bytes, count);
-        if (fault) return -1;
+        enum outcome outcome = count_operation();
+        if (outcome == FAILS_AFTER_HALF && count > 1) return write_half(fd, bytes, count);
+        if (outcome != SUCCEEDS) return -1;
     }
     return REAL(write)(fd, bytes, count);
 }
@@ -107,7 +110,7 @@ ssize_t writev(int fd, const struct iovec *parts, int count) {
     return is_counted(fd) && fails() ? -1 : REAL(writev)(fd, parts, count);
 }
 
-static int changes(int flags) { return (flags & O_ACCMODE) != O_RDONLY || (flags & (O_CREAT | O_TRUNC)); }
+static bool changes(int flags) { return (flags & O_ACCMODE) != O_RDONLY || (flags & (O_CREAT | O_TRUNC)); }
 
 #define MODE(flags, mode)                                                                                            \
     mode_t mode = 0;                                                                                                 \
