@@ -187,7 +187,7 @@ def refuse_shared_state(protocol: type[Node]) -> None:
             sys.exit(
                 f"All nodes would share the {kind} in {protocol.__name__}.{key}, which real machines cannot do.\n"
                 f"If it changes, create it in start(): self.{key} = ...\n"
-                "If it is a constant, make it a tuple, a frozenset or a types.MappingProxyType({...})."
+                "If it is a constant, make it a tuple, a frozenset or a frozendict."
             )
 
 
