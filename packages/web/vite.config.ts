@@ -90,5 +90,5 @@ export default defineConfig(({ isSsrBuild }) => ({
   resolve: { alias: { "engine-bindings": here("generated/engine.js") } },
   build: isSsrBuild
     ? { outDir: "generated/scripts" }
-    : { emptyOutDir: false, modulePreload: false, rollupOptions: { input: here("playground.html") } },
+    : { emptyOutDir: false, modulePreload: false, rolldownOptions: { input: here("playground.html") } },
 }));
