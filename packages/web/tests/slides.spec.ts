@@ -22,8 +22,8 @@ async function openSlide(page: Page, name: string) {
 async function expectFitForProjectors(page: Page, name: string) {
   for (const size of PROJECTORS) {
     await resize(page, size);
-    const height = await page.evaluate(() => document.documentElement.scrollHeight);
-    expect.soft(height).toBeLessThanOrEqual(size.height);
+    const height = () => page.evaluate(() => document.documentElement.scrollHeight);
+    await expect.configure({ soft: true }).poll(height).toBeLessThanOrEqual(size.height);
     await expectNarrow(page);
   }
   if (SCANNED.includes(name)) await expectAccessible(page);
@@ -67,9 +67,13 @@ for (const name of ["trade-off", "clients"]) {
     await openSlide(page, name);
     await resize(page, { width: 1366, height: 768 });
     await page.keyboard.press("Space");
-    const label = await page.locator(".chart svg text").first().boundingBox();
-    const word = await page.locator(".sentence b").first().boundingBox();
-    expect((label?.height ?? 0) / (word?.height ?? 1)).toBeGreaterThan(0.7);
+    // A label has no size while the chart is drawn again for the new window.
+    const relativeHeight = async () => {
+      const label = await page.locator(".chart svg text").first().boundingBox();
+      const word = await page.locator(".sentence b").first().boundingBox();
+      return label && word ? label.height / word.height : 0;
+    };
+    await expect.poll(relativeHeight).toBeGreaterThan(0.7);
   });
 }
 

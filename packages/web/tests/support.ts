@@ -78,11 +78,10 @@ export async function expectAccessible(page: Page) {
   expect.soft(violations).toEqual([]);
 }
 
+/** After a resize, a chart keeps its old width until it is drawn again, so this waits. */
 export async function expectNarrow(page: Page) {
-  const { scrollWidth, clientWidth } = await page
-    .locator("html")
-    .evaluate(({ scrollWidth, clientWidth }) => ({ scrollWidth, clientWidth }));
-  expect.soft(scrollWidth, "the page is wider than the screen").toBeLessThanOrEqual(clientWidth);
+  const excess = () => page.locator("html").evaluate(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth);
+  await expect.configure({ soft: true }).poll(excess, "the page is wider than the screen").toBeLessThanOrEqual(0);
 }
 
 /** The names of the figures, in the order of the essay. */
