@@ -122,7 +122,7 @@ fn crash_cells(
     crash: &CrashRecord,
 ) -> [String; DETECTION_COLUMNS.len()] {
     let [by_cluster, by_first, by_majority, by_all] = DetectedBy::ALL.map(|observers| {
-        crash.detection(observers.detection_time(crash)).map_or(String::new(), exact_seconds)
+        crash.detection(observers.detection_time(crash)).map_or_default(exact_seconds)
     });
     [
         scenario.node_name(crash.node),

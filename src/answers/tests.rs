@@ -1,5 +1,7 @@
 //! Reports of small sweeps and comparisons.
 
+use std::assert_matches;
+
 use hbsim_base::config::{Assignment, Document};
 use hbsim_report::chart::{Chart, Curve, Drawing};
 use hbsim_report::{Block, Report};
@@ -280,7 +282,7 @@ fn a_result_without_a_value_above_zero_is_a_sentence_instead_of_a_panel() {
     ] {
         let report = sweep(axes);
         let (title, _) = sentence.split_once(':').expect("a title");
-        assert!(matches!(chart(&report, title), Drawing::Nothing), "{axes:?}");
+        assert_matches!(chart(&report, title), Drawing::Nothing, "{axes:?}");
 
         let svg = charts(&report)[0].to_svg();
         let (_, drawn) = svg.split_once("</desc>").expect("a description");

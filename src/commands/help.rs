@@ -183,7 +183,7 @@ fn key_section(declarations: &[&DeclaredKey]) -> Section {
     let is_main_table = table.is_some() && first.table.is_empty();
     if !is_main_table {
         blocks.push(Block::Facts(facts(declarations)));
-        let kind = first.kind.map(|kind| format!("kind = \"{kind}\"\n")).unwrap_or_default();
+        let kind = first.kind.map_or_default(|kind| format!("kind = \"{kind}\"\n"));
         let example = format!("{}\n{kind}{}", first.heading, key.example());
         blocks.push(Block::Code(example.trim_start().to_owned()));
     }

@@ -1,5 +1,6 @@
 //! All outputs tell the same caveats, and a figure can be understood without its table.
 
+use std::assert_matches;
 use std::fs;
 use std::path::PathBuf;
 
@@ -40,7 +41,7 @@ impl Folder {
 
     fn with_line_breaks(&self, line: &str) -> ProgramOutput {
         let output = run(command(&Vec::from_iter(line.split_whitespace())).current_dir(&self.0));
-        assert!(matches!(output.code, Some(0 | 1)), "{line}: {}", output.stderr);
+        assert_matches!(output.code, Some(0 | 1), "{line}: {}", output.stderr);
         output
     }
 

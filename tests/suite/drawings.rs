@@ -84,7 +84,7 @@ fn charts(part: &Value) -> String {
     match part {
         Value::Array(parts) => parts.iter().map(charts).collect(),
         _ if part["kind"] == "chart" => outline("chart", &part["content"], 0),
-        _ => part.get("blocks").map(charts).unwrap_or_default(),
+        _ => part.get("blocks").map_or_default(charts),
     }
 }
 

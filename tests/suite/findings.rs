@@ -1,5 +1,7 @@
 //! Answers give the reasons that the runs have recorded, and claim no more than the runs show.
 
+use std::assert_matches;
+
 use hbsim_test_support::generated::{Generated, MANY, for_each_scenario};
 use hbsim_test_support::slice::slice;
 
@@ -13,7 +15,7 @@ const TEN_NODES: &str = "duration = '2m'\nreplications = 5\ncluster.nodes = 10
 /// The text of a command in one line. The scenario is on standard input.
 fn text(scenario: &str, command: &str) -> String {
     let output = hbsim_with_input(scenario, &Vec::from_iter(command.split(' ')));
-    assert!(matches!(output.code, Some(0 | 1)), "{command}\n{}", output.stderr);
+    assert_matches!(output.code, Some(0 | 1), "{command}\n{}", output.stderr);
     Vec::from_iter(output.stdout.split_whitespace()).join(" ")
 }
 

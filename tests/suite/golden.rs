@@ -3,6 +3,7 @@
 //!
 //! If a change is intended, run `SNAPSHOTS=overwrite cargo test --release` and read the diff.
 
+use std::assert_matches;
 use std::path::Path;
 
 use hbsim_test_support::built_in::scenarios;
@@ -35,7 +36,7 @@ fn built_in_scenarios_give_the_stored_results_and_reports_of_80_columns() {
         ];
         let output = hbsim(&arguments);
         // With so few runs, an [[expect]] may not be met.
-        assert!(matches!(output.code, Some(0 | 1)), "{name}: {:?} {}", output.code, output.stderr);
+        assert_matches!(output.code, Some(0 | 1), "{name}: {}", output.stderr);
         // A command stays in one line, because the shells differ in how they continue one.
         for line in output.stdout.lines().filter(|line| !line.starts_with("hbsim ")) {
             assert!(line.chars().count() <= 80, "{name}: {} columns\n{line}", line.chars().count());

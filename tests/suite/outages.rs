@@ -1,5 +1,6 @@
 //! Each published outage shows its failure, and its cure prevents that.
 
+use std::assert_matches;
 use std::fs;
 
 use hbsim_test_support::project;
@@ -39,9 +40,8 @@ fn with_ten_seeds_each_cure_removes_nearly_all_harm() {
             ]);
             let table = CsvTable::parse(&output.stdout);
             let harm = Vec::from_iter(table.rows().map(|row| row.number(metric).expect(metric)));
-            assert!(
-                matches!(harm[..], [happened, cured] if happened > CLEARLY * cured),
-                "{name} {seed}: {harm:?}"
+            assert_matches!(harm[..], [happened, cured] if happened > CLEARLY * cured,
+                "{name} {seed}"
             );
         }
     }

@@ -12,7 +12,9 @@ fn is_only_for_unix(line: &str) -> bool {
     let mut outside_double_quotes = line.split('"').step_by(2);
     let has_quoted_value = outside_double_quotes.any(|part| {
         let words = Vec::from_iter(part.split(' '));
-        words.windows(2).any(|pair| pair[0].contains("--") && pair[1].starts_with('\''))
+        words
+            .array_windows()
+            .any(|[option, value]| option.contains("--") && value.starts_with('\''))
     });
     has_quoted_value || line.contains("hbsim ") && line.ends_with('\\')
 }

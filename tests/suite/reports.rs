@@ -1,5 +1,6 @@
 //! HTML reports and SVG charts, made by `--report` or from a results folder by `hbsim report`.
 
+use std::assert_matches;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -300,7 +301,7 @@ fn no_report_is_made_from_damaged_records_or_those_of_another_engine_revision() 
         hbsim(&["report", utf8(&out), "--report", utf8(&report)]).code
     };
     for byte in [records.len() - 40, version_start + version.len()] {
-        assert!(matches!(make_report(byte), Some(2 | 3)), "byte {byte}");
+        assert_matches!(make_report(byte), Some(2 | 3), "byte {byte}");
         assert_eq!(fs::read_to_string(&report).expect("the report"), earlier, "it is not replaced");
     }
     fs::write(out.join("records.bin"), records).expect("the records can be written");

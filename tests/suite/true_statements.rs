@@ -1,5 +1,6 @@
 //! Sentences, grades and charts stay true where faults and settings combine in unusual ways.
 
+use std::assert_matches;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -20,7 +21,7 @@ fn folder_with_scenario(test: &str) -> PathBuf {
 
 fn hbsim_in(folder: &Path, line: &str) -> ProgramOutput {
     let output = run(command(&Vec::from_iter(line.split_whitespace())).current_dir(folder));
-    assert!(matches!(output.code, Some(0 | 1)), "{line}: {}", output.stderr);
+    assert_matches!(output.code, Some(0 | 1), "{line}: {}", output.stderr);
     output
 }
 

@@ -140,7 +140,7 @@ impl Error {
 
     /// Adds a last line.
     pub fn with_context(self, line: String) -> Error {
-        let earlier = self.context.map_or(String::new(), |earlier| earlier + "\n");
+        let earlier = self.context.map_or_default(|earlier| earlier + "\n");
         Error { context: Some(earlier + &line), ..self }
     }
 }

@@ -120,7 +120,7 @@ impl Process {
     }
 
     pub(crate) fn take_printed(&mut self) -> VecDeque<String> {
-        self.for_trace.as_mut().map(std::mem::take).unwrap_or_default()
+        self.for_trace.as_mut().map_or_default(std::mem::take)
     }
 
     /// Keeps what the process has printed for the trace, or copies it to the standard error.

@@ -70,7 +70,7 @@ pub struct TableColumn {
 impl TableColumn {
     fn new(name: &str) -> TableColumn {
         TableColumn {
-            name: name.strip_prefix('#').unwrap_or(name).to_owned(),
+            name: name.trim_prefix('#').to_owned(),
             is_numeric: name.starts_with('#'),
             ..TableColumn::default()
         }

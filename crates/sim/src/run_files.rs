@@ -142,7 +142,7 @@ fn wrong_opinion_cells(
         missing.blocked.to_string(),
         missing.waiting().to_string(),
         missing.not_sent.to_string(),
-        late.map_or(String::new(), exact_seconds),
+        late.map_or_default(exact_seconds),
     ];
     if !scenario.knows_causes() {
         diagnosis.fill(String::new());
@@ -169,5 +169,5 @@ fn message_cells(record: &RunRecord, kind_index: usize) -> [String; 8] {
 
 /// A time in seconds, or an empty cell.
 pub fn time_cell(time: Option<Time>) -> String {
-    time.map_or(String::new(), |time| exact_seconds(time.since_start()))
+    time.map_or_default(|time| exact_seconds(time.since_start()))
 }

@@ -1,5 +1,7 @@
 //! What the charts of a run show of scenarios whose results are known.
 
+use std::assert_matches;
+
 use hbsim_report::chart::{Drawing, NodeCondition};
 use hbsim_report::{Block, WIDTH};
 
@@ -21,7 +23,7 @@ fn an_overview_has_at_most_twelve_facts_and_fits_the_width() {
         (shipped("isolated-leader"), &["duration=1m"]),
     ] {
         let report = run_report(scenario, changes);
-        assert!(matches!(&report.overview[0], Block::Facts(facts) if facts.len() <= 12));
+        assert_matches!(&report.overview[0], Block::Facts(facts) if facts.len() <= 12);
         let text = report.to_text(true);
         assert!(text.lines().all(|line| line.chars().count() <= WIDTH), "{text}");
     }

@@ -394,7 +394,8 @@ impl Detection<'_> {
             }
         }
 
-        let Some(longest_gap) = arrivals.windows(2).map(|pair| pair[1] - pair[0]).max() else {
+        let gaps = arrivals.array_windows().map(|&[earlier, later]| later - earlier);
+        let Some(longest_gap) = gaps.max() else {
             return "The longest part was the timeout. A shorter one causes more wrong opinions."
                 .into();
         };

@@ -283,7 +283,7 @@ pub(super) fn fault_text(
     event: &Event,
     mut link: String,
 ) -> String {
-    let node = fault.node.map(|node| scenario.node_name(node)).unwrap_or_default();
+    let node = fault.node.map_or_default(|node| scenario.node_name(node));
     if let Some(channel) = fault.effect.channel() {
         link += &format!(" on {}", scenario.network.channels[usize::from(channel)].name);
     }

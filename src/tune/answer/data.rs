@@ -210,7 +210,7 @@ pub(super) fn data_table(advice: &Advice) -> DataTable {
 
         let mut row = vec![name.to_owned()];
         row.extend([interval, timeout, detection.value, detection.low, detection.high].map(cell));
-        row.extend(figures(advice, review).map(|(_, figure)| figure.map(cell).unwrap_or_default()));
+        row.extend(figures(advice, review).map(|(_, figure)| figure.map_or_default(cell)));
         rows.push(row);
     }
     DataTable::new(&columns, rows)

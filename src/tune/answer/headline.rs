@@ -218,7 +218,7 @@ fn why_not_more_tolerant(advice: &Advice, review: &Review) -> String {
         let time = Figure::Detection.in_sentence(review);
         return format!("With {changes}, a node survives, but the detection takes {time}.");
     }
-    let end = end_of_series(review).map(|end| format!(", and {end}")).unwrap_or_default();
+    let end = end_of_series(review).map_or_default(|end| format!(", and {end}"));
     format!("Even with {changes}, {}{end}.", flaw(advice, review))
 }
 

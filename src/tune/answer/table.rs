@@ -46,7 +46,7 @@ pub(super) fn table(advice: &Advice) -> ReportTable {
         let values = values_of(review);
         for name in &names {
             let value = values.iter().find(|value| value.name == *name);
-            row.push(value.map(|value| value.text.clone()).unwrap_or_default());
+            row.push(value.map_or_default(|value| value.text.clone()));
         }
         row.extend(figures.iter().map(|figure| figure.cell(review)));
         cells.push(row);

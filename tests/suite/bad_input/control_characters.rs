@@ -1,6 +1,7 @@
 //! `SECURITY.md` promises that a stranger's scenario cannot control the terminal. So each of its
 //! texts in turn gets characters that could, and no output may have them.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 
 use hbsim_base::config::{ValueType, without_item_numbers};
@@ -105,7 +106,7 @@ fn attacked_lines(command: &str, with_keys: bool) -> Vec<String> {
                 continue;
             }
             let ProgramOutput { stdout, stderr, code } = output_of(command, &value);
-            assert!(matches!(code, Some(0..=2)), "{command}, {path}: {stderr}");
+            assert_matches!(code, Some(0..=2), "{command}, {path}: {stderr}");
             let lines = stdout.lines().chain(stderr.lines()).filter(|line| is_attacked(line));
             attacked.extend(lines.map(|line| format!("{command}, {path}: {line:?}")));
         }

@@ -1,6 +1,7 @@
 //! Two laws of common sense about what an answer concludes from its counts. The simulator's tests
 //! have the three laws about the counts themselves.
 
+use std::assert_matches;
 use std::ops::Range;
 
 use hbsim_sim::results::Cause;
@@ -129,7 +130,7 @@ fn check_figures_per_day(seeds: impl IntoIterator<Item = u64>) {
 fn results(generated: &Generated) -> Option<CsvTable> {
     let output =
         hbsim_with_input(&generated.text(), &["run", "-", "--format", "csv", "--all-columns"]);
-    assert!(matches!(output.code, Some(0..=2)), "{}", output.stderr);
+    assert_matches!(output.code, Some(0..=2), "{}", output.stderr);
     (output.code != Some(2)).then(|| CsvTable::parse(&output.stdout))
 }
 

@@ -327,17 +327,17 @@ fn toml_distribution(latencies: &[f64]) -> String {
     let quantile = |level: f64| {
         toml_duration(latencies[libm::ceil(level * (latencies.len() - 1) as f64) as usize])
     };
-    let part = |levels: &[f64]| {
-        let weight = precise_number(levels[1] - levels[0]);
-        let min = quantile(levels[0]);
-        let max = quantile(levels[1]);
+    let part = |&[low, high]: &[f64; 2]| {
+        let weight = precise_number(high - low);
+        let min = quantile(low);
+        let max = quantile(high);
         if min == max {
             format!("{{ weight = {weight}, kind = \"constant\", value = {min} }}")
         } else {
             format!("{{ weight = {weight}, kind = \"uniform\", min = {min}, max = {max} }}")
         }
     };
-    format!("{{ kind = \"mixture\", parts = {} }}", toml_list(LEVELS.windows(2).map(part)))
+    format!("{{ kind = \"mixture\", parts = {} }}", toml_list(LEVELS.array_windows().map(part)))
 }
 
 /// A positive duration in whole microseconds, as TOML.

@@ -1,5 +1,6 @@
 //! Which events a log records.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use super::*;
@@ -134,7 +135,7 @@ fn the_end_of_opinions_is_recorded_if_the_crash_of_the_observer_is_not() {
             (23, opinion(N1, N0, Opinion::Dead)),
         ],
     );
-    assert!(matches!(recorded.events[1].event, Event::WatchingEnded(pair) if pair.observer == N1));
+    assert_matches!(recorded.events[1].event, Event::WatchingEnded(pair) if pair.observer == N1);
     assert_eq!(times(&recorded.events), [20, 21, 23]);
 }
 

@@ -141,7 +141,9 @@ mod tests {
     #[test]
     fn a_link_has_one_burst_in_the_sum_of_both_means() {
         let links = losses(bursts(7.0, 3.0, 0.0, 1.0), Span::from_millis(50));
-        let starts = |link: &[f64]| link.windows(2).filter(|pair| pair[0] < pair[1]).count() as f64;
+        let starts = |link: &[f64]| {
+            link.array_windows().filter(|[before, after]| before < after).count() as f64
+        };
         assert_mean(&links, starts, 10.0);
     }
 }

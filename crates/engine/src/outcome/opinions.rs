@@ -156,7 +156,7 @@ impl Opinions {
     }
 
     fn columns_in(&self, row: NodeId) -> Vec<NodeId> {
-        self.rows.get(row).map_or(Vec::new(), |opinions| opinions.nodes())
+        self.rows.get(row).map_or_default(|opinions| opinions.nodes())
     }
 
     /// The pairs whose observer has a wrong opinion now.

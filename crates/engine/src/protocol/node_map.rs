@@ -167,6 +167,7 @@ impl<V> NodeMap<V> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
     use std::collections::BTreeMap;
 
     use super::*;
@@ -184,6 +185,6 @@ mod tests {
             assert_eq!((map.get(node), map.is_empty()), (tree.get(&node), tree.is_empty()));
             assert_eq!(map.nodes(), Vec::from_iter(tree.keys().copied()));
         }
-        assert!(matches!(map, NodeMap::Table { .. }));
+        assert_matches!(map, NodeMap::Table { .. });
     }
 }

@@ -59,9 +59,9 @@ impl<I: Copy + Debug> Recorder<I> {
 
 impl<T: Traffic> Context<T> for Recorder<T::PayloadItem> {
     fn send(&mut self, to: NodeId, message: T::Message) {
-        let payload = T::payload_of(&message)
-            .map(|payload_id| format!(" with {:?}", self.payloads[payload_id.0 as usize]))
-            .unwrap_or_default();
+        let payload = T::payload_of(&message).map_or_default(|payload_id| {
+            format!(" with {:?}", self.payloads[payload_id.0 as usize])
+        });
         self.record(format!("to {}: {message:?}{payload}", self.cluster.name(to)));
     }
 

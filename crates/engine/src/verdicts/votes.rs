@@ -140,7 +140,7 @@ impl Votes {
     pub(crate) fn voters(&self, subject: NodeId) -> Vec<NodeId> {
         match &self.store {
             Store::Sparse(by_subject) => {
-                by_subject.get(subject).map_or(Vec::new(), |voters| voters.nodes())
+                by_subject.get(subject).map_or_default(|voters| voters.nodes())
             }
             Store::Dense(matrix) => voters_in(matrix.row_of(subject)).collect(),
         }

@@ -29,7 +29,7 @@ fn rows(table: &TableDeclaration, anchors: &Anchors<'_>) -> String {
             DefaultValue::Value(value) => format!("`{value}`"),
             DefaultValue::Computed(text) => (*text).to_owned(),
         };
-        let needs = key.needs.map_or(String::new(), |other| format!(" Only with `{other}`."));
+        let needs = key.needs.map_or_default(|other| format!(" Only with `{other}`."));
         let value_type = type_cell(&key.value_type, anchors);
         format!("| `{}` | {value_type} | {default} | {}{needs} |\n", key.name, key.about)
     };
@@ -46,7 +46,7 @@ fn type_cell(value_type: &ValueType, anchors: &Anchors<'_>) -> String {
         }
         other => {
             let text = other.to_string().replace(" to 100000000", "");
-            let text = text.strip_prefix("a ").unwrap_or(&text);
+            let text = text.trim_prefix("a ");
             let names = other
                 .table()
                 .map(|table| [table.name, table.parts.first().map_or("", |part| part.name)]);

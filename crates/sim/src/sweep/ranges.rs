@@ -129,7 +129,7 @@ fn parse_decimal(text: &str) -> Option<Decimal> {
         None => (text, 0),
     };
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
-    let unsigned = whole.strip_prefix(['-', '+']).unwrap_or(whole);
+    let unsigned = whole.trim_prefix(['-', '+']);
     // `.5` and `5.` are no numbers, as in TOML.
     if unsigned.is_empty() || mantissa.ends_with('.') {
         return None;

@@ -512,13 +512,13 @@ fn false_downtime_nanos(output: &EngineOutput, warmup: Time) -> u128 {
             periods.iter().flat_map(|(_, period)| [period.start, period.end]).collect();
         times.iter_mut().for_each(|time| *time = (*time).clamp(warmup, output.outcome.end));
         times.sort_unstable();
-        for part in times.windows(2) {
+        for &[start, end] in times.array_windows() {
             let has = |wanted: fn(&Status) -> bool| {
-                periods.iter().any(|(status, period)| wanted(status) && period.contains(&part[0]))
+                periods.iter().any(|(status, period)| wanted(status) && period.contains(&start))
             };
             let is_draining = periods.iter().any(|(status, period)| {
                 matches!(status, Status::Crashed { reason: StopReason::Left, .. })
-                    && period.start == part[1]
+                    && period.start == end
             });
             if has(|status| *status == Status::MarkedDown)
                 && !is_draining
@@ -526,7 +526,7 @@ fn false_downtime_nanos(output: &EngineOutput, warmup: Time) -> u128 {
                     matches!(status, Status::Crashed { .. } | Status::Hung | Status::Starting)
                 })
             {
-                nanos += u128::from((part[1] - part[0]).nanos());
+                nanos += u128::from((end - start).nanos());
             }
         }
     }

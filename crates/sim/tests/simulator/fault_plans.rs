@@ -146,7 +146,7 @@ fn nodes_that_are_affected_one_by_one_have_separate_network_faults() {
         nodes.sort_unstable();
         nodes.dedup();
         assert_eq!(nodes.len(), 10, "each once: {nodes:?}");
-        assert!(each.windows(2).all(|pair| pair[0].0 < pair[1].0), "at ten moments: {each:?}");
+        assert!(each.array_windows().all(|[one, next]| one.0 < next.0), "at ten moments: {each:?}");
         let random = starts(&plan_of(&format!("{keys} = 'random:4'\nat = '1m'\nevery = '10m'")));
         assert_eq!(random.len(), 6 * 4, "four of them, six times");
         assert!(each.iter().chain(&random).all(|(_, _, _, actual)| actual == effect), "{effect}");

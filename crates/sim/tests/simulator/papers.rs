@@ -164,7 +164,7 @@ const START: u32 = 15_000;
 /// The first members are blocked for `length` milliseconds, once or with a gap between the
 /// anomalies.
 fn anomalies(members: u32, length: u32, gap: Option<u32>) -> String {
-    let every = gap.map_or(String::new(), |gap| format!(", every='{}ms'", length + gap));
+    let every = gap.map_or_default(|gap| format!(", every='{}ms'", length + gap));
     format!(
         "faults=[{{kind='pause', scope='io', nodes='n0..n{}', at='{START}ms', \
          for='{length}ms'{every}}}]",

@@ -125,7 +125,7 @@ fn path_length(rest: &str) -> usize {
 /// Parses a number such as `0.5`, `5%` or `6/m`, or a duration such as `5s` or `1m 30s`.
 fn number_or_duration(rest: &str) -> Result<(Token, usize), FormulaError> {
     let number_end = number_length(rest);
-    let unit = rest[number_end..].strip_prefix(['%', '/']).unwrap_or(&rest[number_end..]);
+    let unit = rest[number_end..].trim_prefix(['%', '/']);
     let with_unit = rest.len() - unit.len() + path_length(unit);
     // `6/min(a, b)` is a division, and no rate.
     let is_call = rest[with_unit..].trim_start().starts_with('(');
@@ -165,7 +165,7 @@ fn number_length(text: &str) -> usize {
 /// The length of an exponent such as `e-3` at the start of a text, or 0 without one.
 fn exponent_length(text: &str) -> usize {
     let Some(signed) = text.strip_prefix(['e', 'E']) else { return 0 };
-    let power = signed.strip_prefix(['-', '+']).unwrap_or(signed);
+    let power = signed.trim_prefix(['-', '+']);
     let rest = power.trim_start_matches(|c: char| c.is_ascii_digit());
     let has_digits = rest != power;
     if has_digits { text.len() - rest.len() } else { 0 }

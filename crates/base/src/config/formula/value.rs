@@ -211,12 +211,14 @@ fn whole_if_close(number: f64) -> f64 {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
     fn a_rounding_error_does_not_make_a_whole_number_a_fraction() {
-        assert!(matches!(Number(100.0 * 0.07).into_toml(), Ok(ValueKind::Integer(Some(7)))));
-        assert!(matches!(Number(100.0 * 0.29).into_toml(), Ok(ValueKind::Integer(Some(29)))));
-        assert!(matches!(Number(1e-15).into_toml(), Ok(ValueKind::Float(1e-15))));
+        assert_matches!(Number(100.0 * 0.07).into_toml(), Ok(ValueKind::Integer(Some(7))));
+        assert_matches!(Number(100.0 * 0.29).into_toml(), Ok(ValueKind::Integer(Some(29))));
+        assert_matches!(Number(1e-15).into_toml(), Ok(ValueKind::Float(1e-15)));
     }
 }

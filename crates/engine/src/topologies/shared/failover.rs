@@ -303,8 +303,7 @@ mod tests {
 
         /// The action and the timers since the last call.
         fn output(&mut self) -> String {
-            let action =
-                self.action.take().map(|action| format!("{action:?}; ")).unwrap_or_default();
+            let action = self.action.take().map_or_default(|action| format!("{action:?}; "));
             format!("{action}{}", self.recorder.take_output())
         }
     }

@@ -131,7 +131,7 @@ fn merge_full_state(
     context: &mut impl Context<Swim>,
     message: Message,
 ) {
-    let mut updates = message.payload_id().map_or_else(Vec::new, |id| context.payload(id).to_vec());
+    let mut updates = message.payload_id().map_or_default(|id| context.payload(id).to_vec());
     for &update in &updates {
         match update.status {
             MemberStatus::Alive => config.on_alive(state, context, update),

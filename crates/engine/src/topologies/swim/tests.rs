@@ -126,7 +126,8 @@ fn the_time_between_two_probes_of_a_member_is_limited() {
             }
             node.receive(u64::from(number) * 1_000 + 1, N1, ack(number));
         }
-        let gaps: Vec<f64> = seen.windows(2).map(|two| f64::from(two[1] - two[0])).collect();
+        let gaps: Vec<f64> =
+            seen.array_windows().map(|[earlier, later]| f64::from(later - earlier)).collect();
         let mean = gaps.iter().sum::<f64>() / gaps.len() as f64;
         let square =
             gaps.iter().map(|gap| (gap - mean) * (gap - mean)).sum::<f64>() / gaps.len() as f64;

@@ -12,7 +12,7 @@ fn values_at(sweep: &str, path: &str) -> Vec<String> {
     let at = |position| {
         let document =
             sweep.document(&document, Combination::at(position as u32)).expect("a document");
-        Value::get(document.root(), &steps).map_or_else(String::new, |value| value.kind.to_string())
+        Value::get(document.root(), &steps).map_or_default(|value| value.kind.to_string())
     };
     (0..sweep.combinations()).map(at).collect()
 }
@@ -154,10 +154,8 @@ fn an_argument_that_every_case_overrides_is_rejected() {
         let text = format!("{}{cases}", super::SMALL);
         let mut document = hbsim_base::config::Document::parse("a.toml", &text).expect("TOML");
         document.set("seed=7").expect("a value");
-        let error = super::Sweep::extract(&mut document, &[], &[])
-            .err()
-            .map(String::from)
-            .unwrap_or_default();
+        let error =
+            super::Sweep::extract(&mut document, &[], &[]).err().map_or_default(String::from);
         assert_eq!(
             error.contains("`--set seed=7` has no effect: every case sets `seed`"),
             is_rejected,

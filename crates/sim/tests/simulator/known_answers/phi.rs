@@ -55,8 +55,7 @@ fn detection_time_after_regular_heartbeats() {
     let mut answers = AnswerTable::new("phi-detection");
     for (seed, row) in (2801..).zip(REGULAR) {
         let Case { interval, min_deviation, threshold, distribution, latency, mean, max } = row;
-        let deviation =
-            min_deviation.map_or(String::new(), |sd| format!(", min_deviation = {}", s(sd)));
+        let deviation = min_deviation.map_or_default(|sd| format!(", min_deviation = {}", s(sd)));
         let detector = format!(
             "kind = 'phi', distribution = '{distribution}', threshold = {threshold:?}{deviation}"
         );

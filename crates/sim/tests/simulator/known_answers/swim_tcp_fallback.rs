@@ -35,7 +35,7 @@ fn the_fallback_fails_only_if_all_retransmissions_do() {
     let mut answers = AnswerTable::new("swim-tcp-fallback");
     for (seed, row) in (3481..).zip(FALLBACK) {
         let Case { loss, indirect_probes, probe_timeout, transmissions } = row;
-        let fallback = probe_timeout.map_or(String::new(), |probe_timeout| {
+        let fallback = probe_timeout.map_or_default(|probe_timeout| {
             format!(", tcp_fallback = true, probe_timeout = '{probe_timeout}'")
         });
         let topology = format!(

@@ -127,8 +127,8 @@ impl WrongOpinionSample {
         rest: f64,
     ) {
         let periods = |run: &RunRecord| -> Vec<f64> {
-            let neighbours = run.outcome.wrong_opinions.windows(2);
-            neighbours.map(|pair| (pair[1].start - pair[0].end).seconds()).collect()
+            let neighbours = run.outcome.wrong_opinions.array_windows();
+            neighbours.map(|[one, next]| (next.start - one.end).seconds()).collect()
         };
         let by_run: Vec<Vec<f64>> = self.records.iter().map(periods).collect();
         answers.mean("good period (s)", mean, sd, &by_run.concat());
