@@ -11,7 +11,7 @@ permissions:
 
 jobs:
   checks:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     # Each job has this limit for itself.
     timeout-minutes: 360
     strategy:

@@ -14,7 +14,9 @@ concurrency: site
 
 jobs:
   build:
-    runs-on: ubuntu-latest
+    # Without GitHub Pages, every push would fail here.
+    if: github.event_name != 'push' || github.event.repository.has_pages
+    runs-on: ubuntu-24.04
     permissions:
       contents: read
       pages: read
@@ -36,7 +38,7 @@ jobs:
 
   publish:
     needs: build
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     permissions:
       pages: write
       id-token: write
