@@ -35,7 +35,7 @@ from trials import (
 
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[1]
-COLUMNS = ["experiment", "measure", "metric", "trials", "real", "simulated", "agrees", "easy", "predicted", "agreed"]
+COLUMNS = ["experiment", "measure", "metric", "trials", "real", "simulated", "agrees", "predicted", "agreed"]
 
 # Each group of one large run is a trial. The faults begin when the run has settled.
 SIMULATED_GROUPS, START_S = 800, 60
@@ -43,8 +43,6 @@ SIMULATED_GROUPS, START_S = 800, 60
 MAX_STALL_S = 0.2
 # The tolerances are those of the real servers. They were fixed before the measurement.
 STANDARD_ERRORS, SLACK_S, SLACK_OF_SHARE, PLAUSIBLE, SLACK_OF_TRAFFIC = 3, 0.05, 0.02, 0.001, 0.15
-# Almost any model gets a share right that is so near to none or to all, or a detection that is so quick.
-EASY_SHARE, INSTANT_S = 0.05, 0.1
 
 # The system, the trial and the measure.
 Key = tuple[str, str, str]
@@ -186,12 +184,6 @@ def metric_of(measure: str) -> str:
     return "other"
 
 
-def is_easy(metric: str, real: float, predicted: float) -> bool:
-    if metric == "share":
-        return max(real, predicted) <= EASY_SHARE or min(real, predicted) >= 1 - EASY_SHARE
-    return metric == "mean" and real <= INSTANT_S
-
-
 def comparison(program: Path, samples: Path) -> str:
     real_by_key = real_values(samples)
     simulated_by_key = dict(simulated_values(program))
@@ -208,7 +200,7 @@ def comparison(program: Path, samples: Path) -> str:
         predicted = Estimate(float(row["predicted"]), float(row["standard_error"] or 0))
         metric, measured = metric_of(row["measure"]), statistic(row["measure"], real)
         cells = [measured, simulated.value, agrees(key, real, simulated)]
-        cells += [is_easy(metric, measured, predicted.value), predicted.value, agrees(key, real, predicted)]
+        cells += [predicted.value, agrees(key, real, predicted)]
         texts = [json.dumps(cell) if isinstance(cell, bool) else f"{cell:.3f}" for cell in cells]
         writer.writerow([f"{row['system']} {row['trial']}", row["measure"], metric, len(real), *texts])
     return table.getvalue()

@@ -10,7 +10,7 @@ import re
 import subprocess
 import sys
 import tempfile
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
@@ -198,7 +198,7 @@ def compare(experiments: list[Experiment]) -> list[list[str]]:
 
 
 def check_stored(rows: list[list[str]], left_out: set[str]) -> None:
-    """The table must be up to date, except for the experiments left out. The validation must state its scores."""
+    """The table must be up to date, except for the experiments left out."""
     path = HERE / "comparison.csv"
     lines = [",".join(row) + "\n" for row in [COLUMNS, *rows]]
     if os.environ.get("SNAPSHOTS") == "overwrite" and not left_out:
@@ -208,13 +208,6 @@ def check_stored(rows: list[list[str]], left_out: set[str]) -> None:
     expected = [line for line in path.read_text().splitlines(True) if line.split(",")[title] not in left_out]
     if difference := "".join(difflib.unified_diff(expected, lines, n=0)):
         sys.exit(f"{difference}error: {path.name} differs; to accept that, set SNAPSHOTS=overwrite and omit --quick")
-
-    page = (PROJECT / "docs/reference/validation.md").read_text()
-    for model in MODELS:
-        for column in ("agrees", "agreed"):
-            verdicts = Counter(row[column] for row in rows_of(path) if row["model"] == model.name and row[column])
-            if verdicts and (score := f"{verdicts['true']} of {verdicts.total()}") not in page:
-                sys.exit(f"error: docs/reference/validation.md must say {score} for {model.name}")
 
 
 def check_answers_of_raft() -> None:

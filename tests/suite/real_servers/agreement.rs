@@ -1,4 +1,7 @@
 //! When a simulated value agrees with the samples of a real server.
+//!
+//! Hundreds of rows are compared, and none should fail by chance. So this test is lenient: it finds
+//! regressions and the largest differences, but does not say how accurate hbsim is.
 
 /// Real servers need time to react and to write their log.
 const SLACK_S: f64 = 0.05;
@@ -9,11 +12,6 @@ const REQUESTS_TOLERANCE: f64 = 0.2;
 const SLACK_REQUESTS: f64 = 0.05;
 /// A count is plausible if one at least as extreme has this probability.
 const PLAUSIBLE: f64 = 0.001;
-
-/// A faster detection needs no timeout.
-const INSTANT_S: f64 = 0.1;
-/// A share below this is nearly never, and one above its complement nearly always.
-const NEARLY_NEVER: f64 = 0.05;
 
 /// What real servers did.
 pub(super) enum Measured {
@@ -87,20 +85,6 @@ impl Measured {
             }
         }
     }
-
-    /// Whether almost any model would agree.
-    pub(super) fn is_easy(&self, simulated: Estimate) -> bool {
-        let both = [self.value(), simulated.value];
-        match self {
-            Measured::Mean(_) => self.value() <= INSTANT_S,
-            Measured::Tail(_) => false,
-            Measured::Requests(_) => self.value() <= SLACK_REQUESTS,
-            Measured::Share(..) => {
-                both.iter().all(|share| *share <= NEARLY_NEVER)
-                    || both.iter().all(|share| *share >= 1.0 - NEARLY_NEVER)
-            }
-        }
-    }
 }
 
 /// The upper tail of the binomial distribution.
@@ -108,13 +92,14 @@ fn at_least(count: usize, trials: usize, chance: f64) -> f64 {
     if chance >= 1.0 {
         return 1.0;
     }
-    let exactly = |count: usize| {
-        let hits = count as f64;
-        let misses = (trials - count) as f64;
-        let ways = libm::lgamma(hits + misses + 1.0)
-            - libm::lgamma(hits + 1.0)
-            - libm::lgamma(misses + 1.0);
-        libm::exp(ways + hits * libm::log(chance) + misses * libm::log(1.0 - chance))
-    };
-    (count..=trials).map(exactly).sum()
+    (count..=trials).map(|count| exactly(count, trials, chance)).sum()
+}
+
+/// The binomial distribution.
+pub(super) fn exactly(count: usize, trials: usize, chance: f64) -> f64 {
+    let hits = count as f64;
+    let misses = (trials - count) as f64;
+    let ways =
+        libm::lgamma(hits + misses + 1.0) - libm::lgamma(hits + 1.0) - libm::lgamma(misses + 1.0);
+    libm::exp(ways + hits * libm::log(chance) + misses * libm::log(1.0 - chance))
 }
