@@ -164,8 +164,8 @@ fn the_readme_states_the_errors_of_the_predictions() {
         format!("the median error was {:.1} %", median_percent_off(&times, Row::blind)),
         format!("leaves out {} nearly instant detections", instant.len()),
         format!("for {} of which hbsim was up to {latest:.0} s late", late.len()),
-        format!("said in {} cases that a fault never evicts", never.len()),
-        format!("but in {} it did", wrong(&never, Row::blind).len()),
+        format!("of {} faults that hbsim called harmless", never.len()),
+        format!("{} evicted a live node at least once", wrong(&never, Row::blind).len()),
         format!("the median error was {points:.0} percentage points"),
     ];
     assert_says("README.md", &claims);
@@ -219,7 +219,8 @@ fn the_validation_says_how_badly_and_where_never_was_wrong() {
 
     let claims = [
         format!(
-            "was wrong in {} of {} rows: in {} of them in most trials, and in {} in at most 5 %",
+            "was wrong in {} of {} rows. In {} of them, most trials had an eviction, and in {} \
+             others at most 5 %",
             failed.len(),
             never.len(),
             those(&failed, |row| row.real > 0.5).len(),
