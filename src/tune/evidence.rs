@@ -6,7 +6,7 @@ use hbsim_sim::scenario::{Affected, RecordedHarm, SampledFault, Scenario};
 
 use super::goals::Goals;
 use super::node_fault::NodeFault;
-use crate::search::settings::stated_timeout;
+use crate::search::settings::timeout_of_real_system;
 
 /// Whether the scenario stands for a real system that never got this fault.
 pub(super) fn is_unmeasured(scenario: &Scenario, fault: NodeFault) -> bool {
@@ -43,7 +43,7 @@ pub(super) fn recorded_limit(scenario: &Scenario, fault: NodeFault) -> Option<(f
     /// TCP can hold a message back for a further round trip, which doubles a delay.
     const SHARE_OF_DELAY: f64 = 0.5;
 
-    let timeout = stated_timeout(scenario).seconds();
+    let timeout = timeout_of_real_system(scenario).seconds();
     let limit_from = |harm: &RecordedHarm| {
         let ratio = timeout / harm.timeout.seconds();
         if fault == NodeFault::Slow {
@@ -66,7 +66,7 @@ pub(super) fn recorded_limit(scenario: &Scenario, fault: NodeFault) -> Option<(f
 pub(super) fn recorded_detection(scenario: &Scenario) -> Option<(f64, RecordedHarm)> {
     let mut records = scenario.samples.as_ref()?.harmful.iter();
     let record = records.find(|harm| harm.fault == SampledFault::Crash)?;
-    let ratio = stated_timeout(scenario).seconds() / record.timeout.seconds();
+    let ratio = timeout_of_real_system(scenario).seconds() / record.timeout.seconds();
     Some((ratio * record.length.seconds(), *record))
 }
 

@@ -19,7 +19,10 @@ use crate::sweep::Sweep;
 const FACTORS: [f64; 8] = [0.0, 0.013, 0.37, 0.5, 0.9, 1.3, 2.0, 7.7];
 
 fn has_warning(scenario: &Scenario) -> bool {
-    scenario.warnings().iter().any(|text| text.contains("is not what you get by setting"))
+    let is_contradiction = |text: &String| {
+        text.contains("is not what you get by setting") || text.contains("gives this scenario")
+    };
+    scenario.warnings().iter().any(is_contradiction)
 }
 
 /// An argument of `--set` for each of the [`FACTORS`], or for each word of the parameter.
@@ -177,15 +180,47 @@ fn with_changed_key(text: &str, key: &str, setting: &str) -> Vec<(String, Scenar
         };
         let mut with_option = unchanged.clone();
         with_option.set(&change).expect(&change);
-        let copy = Document::parse("copy", &with_option.to_toml()).expect(&change);
+        scenarios.extend(as_option_and_copy(with_option, &change, setting));
+    }
+    scenarios
+}
 
-        for (place, mut document) in [("option", with_option), ("copy", copy)] {
-            if let Some((name, value)) = setting.split_once('=') {
-                set_from_argument(&mut document, setting, name, value).expect(setting);
-            }
-            if let Ok(scenario) = Scenario::read(&document) {
-                scenarios.push((format!("{change} ({place}) {setting}"), scenario));
-            }
+/// The same for a key that is removed. An option does that by replacing a table around the key.
+fn without_key(text: &str, key: &str, setting: &str) -> Vec<(String, Scenario)> {
+    let unchanged = Document::parse("preset", text).expect("it is TOML");
+    let ends_of_steps = || key.match_indices('.').map(|(end, _)| end);
+
+    let mut scenarios = Vec::new();
+    // `detector.check.every` goes alone, or with all of `detector.check`.
+    for removed in ends_of_steps().skip(1).chain([key.len()]).map(|end| &key[..end]) {
+        let mut rest = unchanged.clone();
+        if rest.remove(removed).is_none() {
+            continue;
+        }
+        let (table, _) = removed.rsplit_once('.').expect("a key is in a table");
+        let keys = rest.at(table).map_or("{}".to_owned(), |keys| keys.kind.to_string());
+        let change = format!("{table}={keys}");
+        let mut with_option = unchanged.clone();
+        with_option.set(&change).expect(&change);
+        scenarios.extend(as_option_and_copy(with_option, &format!("no {removed}"), setting));
+    }
+    scenarios
+}
+
+/// The valid scenarios of a document with a `change`, and of a copy of it, each beside a `setting`.
+fn as_option_and_copy(
+    with_option: Document,
+    change: &str,
+    setting: &str,
+) -> Vec<(String, Scenario)> {
+    let copy = Document::parse("copy", &with_option.to_toml()).expect(change);
+    let mut scenarios = Vec::new();
+    for (place, mut document) in [("option", with_option), ("copy", copy)] {
+        if let Some((name, value)) = setting.split_once('=') {
+            set_from_argument(&mut document, setting, name, value).expect(setting);
+        }
+        if let Ok(scenario) = Scenario::read(&document) {
+            scenarios.push((format!("{change} ({place}) {setting}"), scenario));
         }
     }
     scenarios
@@ -266,6 +301,40 @@ fn a_changed_key_causes_the_warning_unless_the_named_settings_give_the_same_keys
 
     assert!(false_settings.is_empty(), "{}", false_settings.join("\n"));
     assert!(warned > 100 && compared > 100, "{warned} warned, {compared} compared");
+}
+
+#[test]
+fn without_one_of_their_keys_settings_are_only_named_if_they_still_give_the_scenario() {
+    let mut false_settings = Vec::new();
+    let mut unnamed = 0;
+    let mut compared = 0;
+    for system in built_in::systems() {
+        let parameters = read(system.path, "").expect(system.path).parameters;
+        let settings = [vec![String::new()], changed_settings(system.path, &parameters)].concat();
+        for key in keys_of_settings(&parameters) {
+            let scenarios =
+                settings.iter().flat_map(|setting| without_key(system.text, key, setting));
+            for (change, scenario) in scenarios {
+                // Then no command prints a line of configuration, or starts a search.
+                if !scenario.follows_parameters() {
+                    unnamed += 1;
+                    continue;
+                }
+
+                let settings = named_settings(&scenario);
+                compared += 1;
+                let is_same = read(system.path, &settings).is_ok_and(|pasted| {
+                    are_alike(&resolved_keys(&scenario), &resolved_keys(&pasted))
+                });
+                if !is_same {
+                    false_settings.push(format!("{} {change}: {settings}", system.name()));
+                }
+            }
+        }
+    }
+
+    assert!(false_settings.is_empty(), "{}", false_settings.join("\n"));
+    assert!(unnamed > 100 && compared > 100, "{unnamed} unnamed, {compared} compared");
 }
 
 /// The rows of options in the text of `try`, as the playground turns them into buttons.
