@@ -40,7 +40,10 @@ pub(super) fn headline(advice: &Advice) -> String {
              here, so it only reviews them."
         )],
         Conclusion::OutOfReach { quick, tolerant } => {
-            let mut sentences = vec![format!("hbsim has found no setting to {goals}.")];
+            let mut sentences = vec![format!(
+                "hbsim has found no setting to {goals}. It only tried one series of settings, so \
+                 others may still do that."
+            )];
             sentences.extend(quick.as_ref().map(|review| why_not_quicker(advice, review)));
             sentences.extend(tolerant.as_ref().map(|review| why_not_more_tolerant(advice, review)));
             sentences
