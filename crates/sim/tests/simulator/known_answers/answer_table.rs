@@ -24,7 +24,7 @@ pub(super) struct AnswerTable {
 }
 
 impl AnswerTable {
-    /// An empty answers for `tests/data/known-answers/<table>.csv`.
+    /// An empty table of answers, for `tests/data/known-answers/<table>.csv`.
     pub(super) fn new(table: &'static str) -> AnswerTable {
         let lines = "parameters,quantity,known,simulated,low,high,observations\n".to_owned();
         AnswerTable { table, parameters: String::new(), lines, disagreements: Vec::new() }
