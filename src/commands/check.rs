@@ -77,7 +77,7 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
     if scenario.topology_properties().speed.follows_sample {
         lines.push(("followed nodes", "all that crash, and a sample of the others".to_owned()));
     }
-    let assignments = scenario.parameters.iter().filter_map(Parameter::assignment);
+    let assignments = scenario.real_system.parameters.iter().filter_map(Parameter::assignment);
     for (index, assignment) in assignments.enumerate() {
         let label = if index == 0 { "settings for --set" } else { "" };
         lines.push((label, assignment));

@@ -10,8 +10,8 @@ use crate::search::settings::timeout_of_real_system;
 
 /// Whether the scenario stands for a real system that never got this fault.
 pub(super) fn is_unmeasured(scenario: &Scenario, fault: NodeFault) -> bool {
-    match &scenario.samples {
-        _ if scenario.evidence.is_empty() => false,
+    match &scenario.real_system.samples {
+        _ if scenario.real_system.evidence.is_empty() => false,
         Some(samples) => !samples.faults.contains(&sampled_as(fault)),
         None => true,
     }
@@ -54,7 +54,7 @@ pub(super) fn recorded_limit(scenario: &Scenario, fault: NodeFault) -> Option<(f
         SHARE_OF_SILENCE * harm.length.seconds() * ratio.min(1.0) + gain
     };
 
-    let records = scenario.samples.as_ref()?.harmful.iter();
+    let records = scenario.real_system.samples.as_ref()?.harmful.iter();
     records
         .filter(|harm| harm.fault == sampled_as(fault))
         .map(|harm| (round_with(limit_from(harm), 2, f64::floor), *harm))
@@ -64,7 +64,7 @@ pub(super) fn recorded_limit(scenario: &Scenario, fault: NodeFault) -> Option<(f
 /// The shortest detection time that can be promised, in seconds, if the real system can be slower
 /// than its model. The record comes with it.
 pub(super) fn recorded_detection(scenario: &Scenario) -> Option<(f64, RecordedHarm)> {
-    let mut records = scenario.samples.as_ref()?.harmful.iter();
+    let mut records = scenario.real_system.samples.as_ref()?.harmful.iter();
     let record = records.find(|harm| harm.fault == SampledFault::Crash)?;
     let ratio = timeout_of_real_system(scenario).seconds() / record.timeout.seconds();
     Some((ratio * record.length.seconds(), *record))
@@ -97,9 +97,10 @@ pub(super) fn reason_for_no_verdict(scenario: &Scenario, goals: &Goals) -> Optio
         Affected::Outage => is_about(NodeFault::Outage) || is_about(NodeFault::Slow),
         _ => true,
     };
-    let mut notes = Vec::from_iter(scenario.notes_on_ignored_settings(matters));
+    let system = &scenario.real_system;
+    let mut notes = Vec::from_iter(system.notes_on_ignored_settings(matters));
     notes.extend(
-        scenario.note_on(Affected::Verdicts).map(|note| format!("In the real system, {note}")),
+        system.note_on(Affected::Verdicts).map(|note| format!("In the real system, {note}")),
     );
     (!notes.is_empty()).then(|| notes.join(". "))
 }

@@ -64,7 +64,7 @@ impl Goals {
     pub(super) fn adapt_to(&mut self, scenario: &Scenario) {
         self.startup = scenario.members.startup;
         self.counts_stall_as_pause = evidence::counts_stall_as_pause(scenario);
-        self.margin = if scenario.is_measured() { SMALL_MARGIN } else { LARGE_MARGIN };
+        self.margin = if scenario.real_system.is_measured() { SMALL_MARGIN } else { LARGE_MARGIN };
 
         // A timeout that a real fault has already exceeded is no good advice. But a review without
         // goals gets none from the logs either.

@@ -58,8 +58,8 @@ impl NodeFault {
     /// What the real system does, if its preset is known not to simulate this fault.
     pub(crate) fn unsimulated_in(self, scenario: &Scenario) -> Option<&str> {
         match self {
-            NodeFault::Kill => scenario.note_on(Affected::Kill),
-            NodeFault::Outage => scenario.note_on(Affected::Outage),
+            NodeFault::Kill => scenario.real_system.note_on(Affected::Kill),
+            NodeFault::Outage => scenario.real_system.note_on(Affected::Outage),
             _ => None,
         }
     }

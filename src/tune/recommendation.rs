@@ -109,8 +109,9 @@ fn conclude(
         return Ok(Conclusion::Unknown(reason));
     }
 
+    let system = &settings.current.real_system;
     let has_timeout = !settings.timeouts.values.is_empty()
-        && (settings.current.evidence.is_empty() || !settings.current.parameters.is_empty());
+        && (system.evidence.is_empty() || !system.parameters.is_empty());
     let all_steps = if has_timeout { series(settings, goals) } else { Vec::new() };
     let mut steps = all_steps.clone();
     steps.retain(|step| step.warnings().is_empty());

@@ -64,7 +64,7 @@ pub(super) fn headline(advice: &Advice) -> String {
     } else if !current.survives_logs {
         sentences.push(format!("{yours} do not survive a replay of the logs."));
     }
-    let needed = advice.scenario.needed_lines();
+    let needed = advice.scenario.real_system.needed_lines();
     if !needed.is_empty() && !is_changed {
         sentences.push(format!("{yours} only take effect with {}.", list_text(&needed)));
     }
@@ -241,7 +241,7 @@ fn flaw(advice: &Advice, review: &Review) -> String {
 
 /// Names an interval or a timeout that is at the limit of what its system accepts.
 fn end_of_series(review: &Review) -> Option<String> {
-    let parameters = review.setting.scenario_without_conditions.parameters.iter();
+    let parameters = review.setting.scenario_without_conditions.real_system.parameters.iter();
     parameters.filter(|one| one.role.is_some()).find_map(|one| {
         let value = one.value?;
         let is_lowest = value < one.default && value == one.min.unwrap_or(one.step);
@@ -258,7 +258,7 @@ fn limits_of_promise(advice: &Advice, review: &Review) -> Vec<String> {
 
     let unmeasured =
         Vec::from_iter(unmeasured_goals(scenario, goals).iter().map(|fault| fault.with_article()));
-    if !unmeasured.is_empty() && scenario.samples.is_none() {
+    if !unmeasured.is_empty() && scenario.real_system.samples.is_none() {
         sentences.push("The real system was never measured.".to_owned());
     } else if !unmeasured.is_empty() {
         sentences

@@ -83,7 +83,7 @@ pub(super) fn lacks_samples(advice: &Advice, figure: Figure) -> bool {
 /// The last part of a name such as `broker.session.timeout.ms`, unless another one has that word.
 fn short_name<'a>(name: &'a str, scenario: &Scenario) -> &'a str {
     let last_part = name.trim_end_matches(".ms").rsplit('.').next().unwrap_or(name);
-    let mut main = scenario.parameters.iter().filter(|one| one.role.is_some());
+    let mut main = scenario.real_system.parameters.iter().filter(|one| one.role.is_some());
     if main.any(|other| other.name != name && other.name.contains(last_part)) {
         name
     } else {

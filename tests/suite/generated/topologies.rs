@@ -91,7 +91,7 @@ fn each_command_gives_the_keys_of_its_column_for_all_systems_and_their_settings(
         let name = system.name();
         assert_commands_give_keys_of_columns(name, &[]);
 
-        for parameter in built_in::read(name, &[]).parameters {
+        for parameter in built_in::read(name, &[]).real_system.parameters {
             // The system can refuse a value, or need another setting beside it.
             let values = [2.0 * parameter.default, 0.5 * parameter.default, 1.0];
             let settings = values.map(|value| {

@@ -15,8 +15,8 @@ use crate::scenario::Scenario;
 
 /// Settings without effect, and the broken rules of a preset.
 pub(crate) fn warnings(scenario: &Scenario) -> Vec<String> {
-    let mut warnings = [notes(scenario), scenario.traps()].concat();
-    warnings.extend(scenario.notes_on_ignored_settings(|_| true));
+    let mut warnings = [notes(scenario), scenario.real_system.traps()].concat();
+    warnings.extend(scenario.real_system.notes_on_ignored_settings(|_| true));
     if !scenario.left_out.is_empty() {
         warnings.push(format!("left out: {}", scenario.left_out.join(", ")));
     }
@@ -219,7 +219,7 @@ fn keys_without_effect(scenario: &Scenario) -> Vec<String> {
     }
 
     // A preset gets no warning, because it is ready for a `local_share` that the user adds.
-    let is_preset = !scenario.parameters.is_empty();
+    let is_preset = !scenario.real_system.parameters.is_empty();
     if let Some(clients) = scenario.clients
         && clients.async_replication
         && clients.local_share == 0.0

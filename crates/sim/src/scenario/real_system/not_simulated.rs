@@ -6,6 +6,7 @@
 use hbsim_base::config::{Document, Keyword, Table, TableReader, optional, required};
 use hbsim_engine::faults::FaultConfig;
 
+use super::RealSystem;
 use crate::scenario::{Description, Scenario};
 
 // `tables/cluster.rs` explains the syntax of `table!`.
@@ -15,16 +16,16 @@ hbsim_base::table! {
     pub struct NotSimulated {
         /// The names of the settings in the documentation of the system.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        pub(crate) names: Vec<Description> = optional::<Vec<Description>>().such_as("[\"downinter\"]")
+        names: Vec<Description> = optional::<Vec<Description>>().such_as("[\"downinter\"]")
             => names.unwrap_or_default(),
         /// Which results would be different if the omitted behaviour were simulated.
-        pub(crate) affects: Affected = optional::<Affected>().or("`\"verdicts\"` with `names`, or else `\"nothing\"`")
+        affects: Affected = optional::<Affected>().or("`\"verdicts\"` with `names`, or else `\"nothing\"`")
             => affects.unwrap_or(if names.is_empty() { Affected::Nothing } else { Affected::Verdicts }),
         /// What the real system does, or what to set instead.
-        pub(crate) note: Description = required("it only delays the first probe"),
+        note: Description = required("it only delays the first probe"),
         /// Those of them that the user has set.
         #[serde(skip)]
-        pub(crate) given: Vec<String> => Vec::new(),
+        given: Vec<String> => Vec::new(),
     }
 }
 
@@ -61,23 +62,23 @@ pub struct Omission {
 
 impl NotSimulated {
     /// Reads `[[not_simulated]]`.
-    pub(crate) fn read_all(table: &mut TableReader<'_>) -> Vec<NotSimulated> {
+    pub(super) fn read_all(table: &mut TableReader<'_>) -> Vec<NotSimulated> {
         table.tables("not_simulated", |table| NotSimulated::read(table, &()))
     }
 
-    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
         self.names.iter().map(|name| name.0.as_str())
     }
 
     /// A sentence that says that the settings which the user has given are not simulated.
-    pub(crate) fn note_on_given(&self) -> String {
+    fn note_on_given(&self) -> String {
         let verb = if self.given.len() == 1 { "is" } else { "are" };
         format!("{} {verb} not simulated: {}", self.given.join(" and "), self.note.0)
     }
 
     /// Stores in `given` which of these settings `document` contains. A setting is left out if the
     /// simulated system has its value anyway, because it is among its lines of configuration.
-    pub(crate) fn remember_given(&mut self, document: &Document, lines: &[String]) {
+    pub(super) fn remember_given(&mut self, document: &Document, lines: &[String]) {
         let differs = |name: &&str| {
             let Some(value) = document.at(name) else { return false };
             let value = value.kind.without_quotes();
@@ -90,38 +91,69 @@ impl NotSimulated {
     }
 }
 
-/// The omissions that matter for a scenario's settings, own faults and clients. `has_restart_loop`
-/// says whether nodes were restarted repeatedly.
-pub(crate) fn omissions(scenario: &Scenario, has_restart_loop: bool) -> Vec<Omission> {
-    let mut omissions = Vec::new();
-    for entry in &scenario.not_simulated {
-        let affects = entry.affects;
-        let mut faults = scenario.own_faults().iter();
-        let (is_relevant, subject) = match affects {
-            Affected::Verdicts => (true, "The detection"),
-            Affected::Kill => (faults.any(FaultConfig::refuses_connections), "A kill"),
-            Affected::Outage => {
-                (faults.any(|fault| matches!(fault, FaultConfig::Partition(_))), "An outage")
-            }
-            Affected::Monitor => (
-                faults.any(|fault| fault.implementation().affects_observers(&scenario.cluster())),
-                "A fault of the monitor",
-            ),
-            Affected::Restarts => (has_restart_loop, "The loop"),
-            Affected::Recovery => (scenario.clients.is_some(), "The recovery"),
-            Affected::Nothing => continue,
-        };
-
-        // Behaviour that is left out always matters, but a setting only if the user has given it.
-        let is_behaviour = entry.names.is_empty();
-        if is_relevant && is_behaviour {
-            omissions.push(Omission {
-                affects,
-                text: format!("{subject} is not simulated in full: {}", entry.note.0),
-            });
-        } else if is_relevant && !entry.given.is_empty() {
-            omissions.push(Omission { affects, text: entry.note_on_given() });
-        }
+impl RealSystem {
+    /// The note of the `[[not_simulated]]` table that affects these results. It says what the real
+    /// system does differently. Tables that are about named settings do not count.
+    pub fn note_on(&self, results: Affected) -> Option<&str> {
+        let mut entries = self.not_simulated.iter();
+        let entry = entries.find(|entry| entry.affects == results && entry.names.is_empty())?;
+        Some(&entry.note.0)
     }
-    omissions
+
+    /// The notes of all `[[not_simulated]]` tables that are not about named settings.
+    pub fn notes_on_omissions(&self) -> impl Iterator<Item = &str> {
+        self.not_simulated
+            .iter()
+            .filter(|entry| entry.names.is_empty())
+            .map(|entry| entry.note.0.as_str())
+    }
+
+    /// Sentences that name the settings which were given but are not simulated, and explain why.
+    /// `matters` selects them by the results that they affect.
+    pub fn notes_on_ignored_settings(
+        &self,
+        matters: impl Fn(Affected) -> bool,
+    ) -> impl Iterator<Item = String> {
+        self.not_simulated
+            .iter()
+            .filter(move |entry| !entry.given.is_empty() && matters(entry.affects))
+            .map(NotSimulated::note_on_given)
+    }
+
+    /// What is not simulated, as far as that matters for the settings, the own faults and the
+    /// clients of a scenario. `has_restart_loop` says whether nodes were restarted repeatedly.
+    pub fn omissions(&self, scenario: &Scenario, has_restart_loop: bool) -> Vec<Omission> {
+        let mut omissions = Vec::new();
+        for entry in &self.not_simulated {
+            let affects = entry.affects;
+            let mut faults = scenario.own_faults().iter();
+            let (is_relevant, subject) = match affects {
+                Affected::Verdicts => (true, "The detection"),
+                Affected::Kill => (faults.any(FaultConfig::refuses_connections), "A kill"),
+                Affected::Outage => {
+                    (faults.any(|fault| matches!(fault, FaultConfig::Partition(_))), "An outage")
+                }
+                Affected::Monitor => (
+                    faults
+                        .any(|fault| fault.implementation().affects_observers(&scenario.cluster())),
+                    "A fault of the monitor",
+                ),
+                Affected::Restarts => (has_restart_loop, "The loop"),
+                Affected::Recovery => (scenario.clients.is_some(), "The recovery"),
+                Affected::Nothing => continue,
+            };
+
+            // Behaviour that is left out always matters, but a setting only if the user has given it.
+            let is_behaviour = entry.names.is_empty();
+            if is_relevant && is_behaviour {
+                omissions.push(Omission {
+                    affects,
+                    text: format!("{subject} is not simulated in full: {}", entry.note.0),
+                });
+            } else if is_relevant && !entry.given.is_empty() {
+                omissions.push(Omission { affects, text: entry.note_on_given() });
+            }
+        }
+        omissions
+    }
 }

@@ -10,14 +10,6 @@
 //! - [`resolve`] turns `--set session.timeout.ms=6000` into a `detector.timeout` of 6 s. It also
 //!   calculates the keys in `sets` again, and refuses values that a [`Rule`] forbids.
 //!
-//! A key that is changed or removed takes no other key along. Three rules keep a result from bearing
-//! the name of a parameter that such a key has overruled:
-//!
-//! - [`resolve`] refuses options that give both a parameter and a key that it sets.
-//! - [`contradiction`] warns if the scenario differs from what its parameters would give.
-//! - After that warning, or with a [`direct_key`], no result names a value of a parameter, and no
-//!   search for other values starts.
-//!
 //! The value of a parameter is always an `f64`, whose meaning depends on the declaration:
 //!
 //! | the parameter has | the value is                        | in formulas it is  |
@@ -45,6 +37,7 @@ use hbsim_base::error::{Diagnostics, printable};
 use hbsim_base::units::{Span, precise_number};
 use serde::{Deserialize, Serialize};
 
+use super::RealSystem;
 use crate::scenario::editing::short_names::{items_at, text_at};
 use crate::scenario::{Description, Scenario};
 pub use resolving::resolve;
@@ -209,11 +202,11 @@ hbsim_base::table! {
 
 impl Rule {
     /// Its error or its warning.
-    pub(crate) fn message(&self) -> Option<String> {
+    fn message(&self) -> Option<String> {
         Some(self.error.as_ref().or(self.warning.as_ref())?.0.clone())
     }
 
-    pub(crate) fn is_about(&self, parameter: &Parameter) -> bool {
+    fn is_about(&self, parameter: &Parameter) -> bool {
         self.when.paths.iter().any(|path| path.steps.join(".") == parameter.name_in_formulas())
     }
 }
@@ -299,7 +292,7 @@ impl Parameter {
     }
 
     /// Its value, unless that is the default.
-    pub(crate) fn changed_value(&self) -> Option<f64> {
+    fn changed_value(&self) -> Option<f64> {
         self.usable_value().filter(|value| precise_number(*value) != precise_number(self.default))
     }
 
@@ -369,7 +362,7 @@ fn is_multiple(number: f64, step: f64) -> bool {
 
 /// A formula with `nodes` replaces its key whenever a file is read. If an option has overruled the
 /// formula, it is dropped, so that the resolved scenario keeps the value of that option.
-pub(crate) fn drop_overruled_formulas(parameters: &mut [Parameter], original: &Document) {
+pub(super) fn drop_overruled_formulas(parameters: &mut [Parameter], original: &Document) {
     for parameter in parameters {
         parameter.sets.retain(|dependent| {
             let mut paths = dependent.formulas().flat_map(|formula| &formula.paths);
@@ -383,8 +376,8 @@ pub(crate) fn drop_overruled_formulas(parameters: &mut [Parameter], original: &D
 /// 5 s, because that also shortens the timeout. Such a change can be on purpose, as for a client
 /// that publishes every 5 s, so the warning does not call it a mistake. A missing key counts like one
 /// with another value.
-pub(crate) fn contradiction(scenario: &Scenario, resolved: &Document) -> Option<String> {
-    let parameters = &scenario.parameters;
+pub(super) fn contradiction(scenario: &Scenario, resolved: &Document) -> Option<String> {
+    let parameters = &scenario.real_system.parameters;
     if let Some(lost) = parameters.iter().find(|parameter| parameter.value.is_none()) {
         let keys = Vec::from_iter(lost.equals.paths.iter().map(|path| printable(&path.name)));
         return Some(format!(
@@ -418,13 +411,14 @@ pub(crate) fn contradiction(scenario: &Scenario, resolved: &Document) -> Option<
 
 /// A key that an option gives, although the settings of the real system should decide it. That is a
 /// key of a parameter, the interval or the timeout.
-pub(crate) fn direct_key(scenario: &Scenario, original: &Document) -> Option<String> {
+pub(super) fn direct_key(scenario: &Scenario, original: &Document) -> Option<String> {
     /// A whole `detector={…}` replaces the timeout, whichever keys it has.
     const TIMING: [&str; 4] =
         ["topology.interval", "detector.timeout", "detector.misses", "detector"];
 
-    let mut keys = Vec::from_iter(scenario.parameters.iter().flat_map(Parameter::keys));
-    if scenario.parameters.iter().any(|parameter| parameter.role.is_some()) {
+    let parameters = &scenario.real_system.parameters;
+    let mut keys = Vec::from_iter(parameters.iter().flat_map(Parameter::keys));
+    if parameters.iter().any(|parameter| parameter.role.is_some()) {
         keys.push(scenario.timeout_key().path);
         keys.extend(TIMING);
     }
@@ -432,7 +426,7 @@ pub(crate) fn direct_key(scenario: &Scenario, original: &Document) -> Option<Str
 }
 
 /// Reads `[[parameters]]` and `[[rules]]`.
-pub(crate) fn read_tables(
+pub(super) fn read_tables(
     table: &mut TableReader<'_>,
     document: &Document,
 ) -> (Vec<Parameter>, Vec<Rule>) {
@@ -478,102 +472,149 @@ fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagno
     }
 }
 
-fn names(parameters: &[Parameter]) -> String {
+pub(super) fn names(parameters: &[Parameter]) -> String {
     parameters.iter().map(|parameter| parameter.name.as_str()).collect::<Vec<_>>().join(", ")
 }
 
-/// The parameters that follow these changed ones, with their new values.
-pub(crate) fn following_parameters<'a>(
-    scenario: &'a Scenario,
-    changed: &[(&str, f64)],
-) -> Vec<(&'a Parameter, f64)> {
-    let mut values = ParameterValues::of(&scenario.parameters);
-    let new_value =
-        |name: &str| changed.iter().rfind(|(changed, _)| *changed == name).map(|(_, value)| *value);
-    let mut changed_names = Vec::new();
-    for parameter in &scenario.parameters {
-        if let Some(value) = new_value(&parameter.name) {
-            changed_names.push(parameter.name_in_formulas());
-            values.set(parameter, value);
+impl RealSystem {
+    /// The parameters that differ from their defaults: `node-monitor-grace-period: 50s → 20s`.
+    pub fn changed_parameters(&self) -> Vec<String> {
+        let mut changes = Vec::new();
+        for parameter in &self.parameters {
+            if let Some(value) = parameter.changed_value() {
+                let default = parameter.format(parameter.default);
+                changes.push(format!(
+                    "{}: {default} → {}",
+                    parameter.name,
+                    parameter.format(value)
+                ));
+            }
         }
+        changes
     }
 
-    let mut following = Vec::new();
-    for parameter in &scenario.parameters {
-        let Some(formula) = &parameter.follows else { continue };
-        let uses_changed = formula.paths.iter().any(|path| changed_names.contains(&path.name));
-        if !uses_changed || new_value(&parameter.name).is_some() {
-            continue;
-        }
-        if let Ok(Some(result)) = formula.evaluate(&values)
-            && let Some(value) = parameter.number_of(&result)
-            && Some(value) != parameter.value
-        {
-            following.push((parameter, value));
-        }
+    /// The parameters that have another value in `other`, with that value.
+    pub fn parameters_unlike<'a>(
+        &'a self,
+        other: &'a RealSystem,
+    ) -> impl Iterator<Item = (&'a Parameter, f64)> {
+        let pairs = self.parameters.iter().zip(&other.parameters);
+        pairs.filter_map(|(own, other)| {
+            let own_value = own.usable_value()?;
+            let other_value = other.value?;
+            (precise_number(own_value) != precise_number(other_value)).then_some((own, other_value))
+        })
     }
-    following
-}
 
-/// The configuration of the real system for some of its parameters.
-pub(crate) fn lines_of<'a>(
-    scenario: &'a Scenario,
-    parameters: impl Iterator<Item = &'a Parameter>,
-) -> Vec<String> {
-    // For each place, such as a file: a heading, followed by its lines.
-    let mut sections = Vec::<Vec<String>>::new();
-    let values = ParameterValues::of(&scenario.parameters);
-    for parameter in parameters {
-        let Some(value) = parameter.usable_value() else { continue };
-        let text = if parameter.words.is_empty() {
-            precise_number(value)
-        } else {
-            parameter.format(value)
+    /// The parameters whose `follows` formula uses one of the `changed` ones, each with its new
+    /// value.
+    pub fn following_parameters(&self, changed: &[(&str, f64)]) -> Vec<(&Parameter, f64)> {
+        let mut values = ParameterValues::of(&self.parameters);
+        let new_value = |name: &str| {
+            changed.iter().rfind(|(changed, _)| *changed == name).map(|(_, value)| *value)
         };
-
-        let mut lines = vec![(&parameter.place, &parameter.line)];
-        for NeededLine { line, place, when } in &parameter.needs {
-            if values.satisfy(when.as_ref()) {
-                lines.push((place.as_ref().unwrap_or(&parameter.place), line));
+        let mut changed_names = Vec::new();
+        for parameter in &self.parameters {
+            if let Some(value) = new_value(&parameter.name) {
+                changed_names.push(parameter.name_in_formulas());
+                values.set(parameter, value);
             }
         }
-        for (Description(place), Description(line)) in lines {
-            let heading = format!("# {place}");
-            let line = line.replace("{}", &text);
-            match sections.iter_mut().find(|section| section[0] == heading) {
-                Some(section) if section.contains(&line) => (),
-                Some(section) => section.push(line),
-                None => sections.push(vec![heading, line]),
+
+        let mut following = Vec::new();
+        for parameter in &self.parameters {
+            let Some(formula) = &parameter.follows else { continue };
+            let uses_changed = formula.paths.iter().any(|path| changed_names.contains(&path.name));
+            if !uses_changed || new_value(&parameter.name).is_some() {
+                continue;
+            }
+            if let Ok(Some(result)) = formula.evaluate(&values)
+                && let Some(value) = parameter.number_of(&result)
+                && Some(value) != parameter.value
+            {
+                following.push((parameter, value));
             }
         }
-    }
-    sections.concat()
-}
-
-/// The lines that the present values need, and others would not.
-pub(crate) fn needed_lines(scenario: &Scenario) -> Vec<String> {
-    if !scenario.follows_parameters() {
-        return Vec::new();
+        following
     }
 
-    let values = ParameterValues::of(&scenario.parameters);
-    let mut lines = Vec::new();
-    for parameter in &scenario.parameters {
-        let Some(value) = parameter.value.filter(|value| *value != parameter.default) else {
-            continue;
-        };
-        for NeededLine { line, when, .. } in &parameter.needs {
-            if when.is_some() && values.satisfy(when.as_ref()) {
-                lines.push(line.0.replace("{}", &precise_number(value)));
+    /// The configuration of the real system: its interval, its timeout, and all other parameters
+    /// that were changed.
+    pub fn lines_to_paste(&self) -> Vec<String> {
+        self.lines_of(
+            self.parameters.iter().filter(|parameter| {
+                parameter.role.is_some() || parameter.changed_value().is_some()
+            }),
+        )
+    }
+
+    /// The configuration of the real system for some of its parameters.
+    pub fn lines_of<'a>(&'a self, parameters: impl Iterator<Item = &'a Parameter>) -> Vec<String> {
+        // For each place, such as a file: a heading, followed by its lines.
+        let mut sections = Vec::<Vec<String>>::new();
+        let values = ParameterValues::of(&self.parameters);
+        for parameter in parameters {
+            let Some(value) = parameter.usable_value() else { continue };
+            let text = if parameter.words.is_empty() {
+                precise_number(value)
+            } else {
+                parameter.format(value)
+            };
+
+            let mut lines = vec![(&parameter.place, &parameter.line)];
+            for NeededLine { line, place, when } in &parameter.needs {
+                if values.satisfy(when.as_ref()) {
+                    lines.push((place.as_ref().unwrap_or(&parameter.place), line));
+                }
+            }
+            for (Description(place), Description(line)) in lines {
+                let heading = format!("# {place}");
+                let line = line.replace("{}", &text);
+                match sections.iter_mut().find(|section| section[0] == heading) {
+                    Some(section) if section.contains(&line) => (),
+                    Some(section) => section.push(line),
+                    None => sections.push(vec![heading, line]),
+                }
             }
         }
+        sections.concat()
     }
-    lines
-}
 
-/// The rules whose conditions hold. None count as long as all parameters have their defaults.
-pub(crate) fn broken_rules(scenario: &Scenario) -> impl Iterator<Item = &Rule> {
-    let is_changed = !scenario.changed_parameters().is_empty();
-    let values = ParameterValues::of(&scenario.parameters);
-    scenario.rules.iter().filter(move |rule| is_changed && values.satisfy(Some(&rule.when)))
+    /// What the real system needs besides the changed parameters, such as a higher limit for one.
+    pub fn needed_lines(&self) -> Vec<String> {
+        if !self.may_name_settings() {
+            return Vec::new();
+        }
+
+        let values = ParameterValues::of(&self.parameters);
+        let mut lines = Vec::new();
+        for parameter in &self.parameters {
+            let Some(value) = parameter.value.filter(|value| *value != parameter.default) else {
+                continue;
+            };
+            for NeededLine { line, when, .. } in &parameter.needs {
+                if when.is_some() && values.satisfy(when.as_ref()) {
+                    lines.push(line.0.replace("{}", &precise_number(value)));
+                }
+            }
+        }
+        lines
+    }
+
+    /// The messages of the *traps*: the `[[rules]]` that the values of the parameters break.
+    pub fn traps(&self) -> Vec<String> {
+        self.broken_rules().filter_map(Rule::message).collect()
+    }
+
+    /// Whether a broken rule mentions this parameter.
+    pub fn has_trap_about(&self, parameter: &Parameter) -> bool {
+        self.broken_rules().any(|rule| rule.is_about(parameter))
+    }
+
+    /// The rules whose conditions hold. None count as long as all parameters have their defaults.
+    fn broken_rules(&self) -> impl Iterator<Item = &Rule> {
+        let is_changed = !self.changed_parameters().is_empty();
+        let values = ParameterValues::of(&self.parameters);
+        self.rules.iter().filter(move |rule| is_changed && values.satisfy(Some(&rule.when)))
+    }
 }

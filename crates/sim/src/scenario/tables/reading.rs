@@ -18,9 +18,8 @@ use hbsim_engine::topologies::{IntervalMode, TopologyConfig, TopologyReadContext
 
 use super::top_level::ScenarioKeys;
 use crate::scenario::editing::short_names::{items_at, text_at};
-use crate::scenario::real_system::parameters;
 use crate::scenario::{
-    ClusterConfig, Conditions, DeliveryConfig, Expectation, NetworkConfig, NotSimulated, Scenario,
+    ClusterConfig, Conditions, DeliveryConfig, Expectation, NetworkConfig, RealSystem, Scenario,
     VerdictConfig, heartbeat_timing_of, own_protocol,
 };
 
@@ -114,8 +113,7 @@ pub(crate) fn read_scenario(table: &mut TableReader<'_>, document: &Document) ->
     }
 
     let expectations = table.tables("expect", |table| Expectation::read(table, &()));
-    let (parameters, rules) = parameters::read_tables(table, document);
-    let not_simulated = NotSimulated::read_all(table);
+    let mut real_system = RealSystem::read(table, document);
     // `[sweep]` is removed before a scenario is read. Asking for it here makes it a known key,
     // which can be suggested for a misspelled one.
     table.entry("sweep");
@@ -133,13 +131,15 @@ pub(crate) fn read_scenario(table: &mut TableReader<'_>, document: &Document) ->
         warmup,
         replications,
     } = keys?;
+    real_system.evidence = evidence.0;
+    real_system.samples = samples;
+
     let mut scenario = Scenario {
         name,
         about: about.0,
         notice: notice.0,
         suggestion: r#try.0,
         also_show,
-        evidence: evidence.0,
         seed,
         duration,
         warmup,
@@ -156,14 +156,9 @@ pub(crate) fn read_scenario(table: &mut TableReader<'_>, document: &Document) ->
         faults,
         empty_faults,
         expectations,
-        parameters,
-        rules,
-        not_simulated,
-        samples,
+        real_system,
         side_effects: document.notes.clone(),
         left_out: document.left_out.clone(),
-        contradiction: None,
-        direct_key: None,
     };
     if !table.has_errors() {
         check_jitter(&scenario, table);

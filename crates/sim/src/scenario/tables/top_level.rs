@@ -17,9 +17,9 @@ use hbsim_engine::monitoring::VerdictPolicy;
 use hbsim_engine::topologies::TopologyConfig;
 use serde::Serialize;
 
-use crate::scenario::{
-    ClusterConfig, Conditions, Expectation, NetworkConfig, NotSimulated, Parameter, Rule, Samples,
-};
+use crate::scenario::real_system::not_simulated::NotSimulated;
+use crate::scenario::real_system::parameters::Rule;
+use crate::scenario::{ClusterConfig, Conditions, Expectation, NetworkConfig, Parameter, Samples};
 
 // `cluster.rs` explains the syntax of `table!`.
 hbsim_base::table! {

@@ -19,8 +19,7 @@ use hbsim_engine::topologies::TopologyConfig;
 
 use super::old_settings::{OldSettings, Timing};
 use super::{DETECTOR_KIND, KindChange, TIMEOUT_KEY, TOPOLOGY_KIND, misfits, set};
-use crate::scenario::real_system::parameters;
-use crate::scenario::{Scenario, own_protocol};
+use crate::scenario::{Scenario, own_protocol, resolve_parameters};
 
 /// The keys with which a preset describes a real system. They no longer hold with another kind.
 const REAL_SYSTEM_KEYS: [&str; 5] = ["parameters", "rules", "not_simulated", "evidence", "samples"];
@@ -65,7 +64,7 @@ pub(super) fn adapt<'a>(
 
     // A preset becomes an ordinary scenario: its parameters are turned into keys.
     if has_new_topology || has_old_detector_keys {
-        draft.document = parameters::resolve(requested)?.into_owned();
+        draft.document = resolve_parameters(requested)?.into_owned();
         for key in REAL_SYSTEM_KEYS {
             draft.has_dropped_real_system |= draft.document.remove(key).is_some();
         }

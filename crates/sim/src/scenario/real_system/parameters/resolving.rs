@@ -13,7 +13,8 @@ use hbsim_base::error::{Diagnostics, Error, Misfit, MisfitCause, SourceLocation,
 
 use super::{NODES, Parameter, ParameterValues, Rule, is_multiple, names, read_tables};
 use crate::scenario::editing::cluster_size::region_sizes;
-use crate::scenario::{NODES_KEY, NotSimulated, Scenario};
+use crate::scenario::real_system::not_simulated::NotSimulated;
+use crate::scenario::{NODES_KEY, Scenario};
 
 /// The path without steps. Looking it up converts a value to what formulas see.
 const VALUE_ITSELF: &[String] = &[];

@@ -5,7 +5,8 @@ mod contradictions;
 use hbsim_base::config::Document;
 use hbsim_test_support::built_in;
 
-use crate::scenario::{NotSimulated, Scenario, full_path};
+use crate::scenario::real_system::not_simulated::NotSimulated;
+use crate::scenario::{Scenario, full_path};
 
 /// A system with these arguments of `--set`, separated by spaces. Names can have any of their
 /// spellings.
@@ -24,7 +25,8 @@ fn every_parameter_agrees_with_the_keys_of_its_system() {
         // The plain check of HAProxy refuses a timeout for replies.
         let base = if system.name() == "haproxy" { "option=httpchk " } else { "" };
         let unchanged = read(system.path, base.trim()).expect(system.path);
-        for parameter in unchanged.parameters.iter().filter(|one| one.words.is_empty()) {
+        for parameter in unchanged.real_system.parameters.iter().filter(|one| one.words.is_empty())
+        {
             let name = &parameter.name;
             let default = parameter.default;
             let with = |value: f64| {
@@ -45,8 +47,8 @@ fn every_parameter_agrees_with_the_keys_of_its_system() {
             };
             let change =
                 format!("{name}: {} → {}", parameter.format(default), parameter.format(value));
-            let mut changed = with(value).changed_parameters();
-            changed.retain(|one| !unchanged.changed_parameters().contains(one));
+            let mut changed = with(value).real_system.changed_parameters();
+            changed.retain(|one| !unchanged.real_system.changed_parameters().contains(one));
             assert_eq!(changed[0], change);
         }
     }
@@ -128,8 +130,8 @@ fn settings_are_accepted_as_configurations_write_them() {
 fn a_setting_that_is_not_simulated_gets_a_note_and_changes_nothing() {
     for system in built_in::systems() {
         let unchanged = read(system.path, "").expect(system.path);
-        assert_eq!(unchanged.notes_on_ignored_settings(|_| true).next(), None);
-        for name in unchanged.not_simulated.iter().flat_map(NotSimulated::names) {
+        assert_eq!(unchanged.real_system.notes_on_ignored_settings(|_| true).next(), None);
+        for name in unchanged.real_system.not_simulated.iter().flat_map(NotSimulated::names) {
             let scenario = read(system.path, &format!("{}=7", name.replace(' ', "_"))).expect(name);
             assert_eq!(scenario.to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
             let note = format!("{name} is not simulated: ");
@@ -189,7 +191,7 @@ fn mechanisms_that_cannot_work_in_a_system_are_errors() {
 fn a_needed_line_is_printed_below_its_own_place() {
     let scenario = read("zookeeper-session", "sessionTimeout=58s").expect("it is valid");
     assert_eq!(
-        scenario.lines_to_paste()[1..],
+        scenario.real_system.lines_to_paste()[1..],
         ["sessionTimeout=58000", "# zoo.cfg", "maxSessionTimeout=58000"]
     );
 }
@@ -200,12 +202,16 @@ fn traps_and_lines_to_paste_do_not_depend_on_how_a_value_was_set() {
         let scenario = read("kubernetes-node", sets).expect(sets);
         assert!(scenario.warnings()[0].contains("one dead HTTP/2 connection"));
         assert_eq!(
-            scenario.lines_to_paste()[2..],
+            scenario.real_system.lines_to_paste()[2..],
             ["# kube-controller-manager", "--node-monitor-grace-period=30s"]
         );
     }
     assert!(
-        read("kubernetes-node", "node-monitor-grace-period=60").expect("valid").traps().is_empty()
+        read("kubernetes-node", "node-monitor-grace-period=60")
+            .expect("valid")
+            .real_system
+            .traps()
+            .is_empty()
     );
 }
 
@@ -231,7 +237,7 @@ fn a_parameter_can_follow_one_with_a_space_in_its_name() {
         let renamed =
             text.replace("ttl", "my_ttl").replace("name = \"my_ttl\"", &format!("name = '{name}'"));
         let scenario = Scenario::from_toml(&renamed).expect("it is valid");
-        let followers = scenario.following_parameters(&[(name, 2.0)]);
+        let followers = scenario.real_system.following_parameters(&[(name, 2.0)]);
         format!("{:?}", Vec::from_iter(followers.iter().map(|(one, value)| (&one.name, value))))
     };
     assert_eq!(["my_ttl", "my ttl"].map(following), [r#"[("scan_every", 1.0)]"#; 2]);

@@ -68,7 +68,7 @@ fn the_settings_of_a_system_never_cause_the_warning() {
         assert!(!has_warning(&unchanged), "{}", system.path);
 
         let mut valid = 0;
-        for settings in own_settings(&unchanged.parameters) {
+        for settings in own_settings(&unchanged.real_system.parameters) {
             let Ok(scenario) = read(system.path, &settings) else { continue };
             valid += 1;
             assert!(!has_warning(&scenario), "{} {settings}", system.path);
@@ -78,7 +78,7 @@ fn the_settings_of_a_system_never_cause_the_warning() {
                 Scenario::read(&scenario.to_document().expect(&settings)).expect(&settings);
             assert!(!has_warning(&stored), "{} {settings}, stored", system.path);
         }
-        assert!(valid > unchanged.parameters.len(), "{}", system.path);
+        assert!(valid > unchanged.real_system.parameters.len(), "{}", system.path);
     }
 }
 
@@ -105,7 +105,7 @@ fn changed_settings(system: &str, parameters: &[Parameter]) -> Vec<String> {
         let changes_it = |choice: &String| {
             let Ok(scenario) = read(system, choice) else { return false };
             let mut changed =
-                scenario.parameters.iter().filter(|one| one.changed_value().is_some());
+                scenario.real_system.parameters.iter().filter(|one| one.changed_value().is_some());
             changed.any(|one| one.name == parameter.name)
         };
         settings.extend(choices(parameter).into_iter().rfind(changes_it));
@@ -119,11 +119,11 @@ fn a_setting_beside_a_key_that_it_sets_is_refused() {
     for system in built_in::systems() {
         let unchanged = read(system.path, "").expect(system.path);
         let old_keys = unchanged.to_document().expect(system.path);
-        for setting in changed_settings(system.path, &unchanged.parameters) {
+        for setting in changed_settings(system.path, &unchanged.real_system.parameters) {
             let changed = read(system.path, &setting).expect(&setting);
             let new_keys = changed.to_document().expect(&setting);
 
-            for key in keys_of_settings(&unchanged.parameters) {
+            for key in keys_of_settings(&unchanged.real_system.parameters) {
                 let [old, new] =
                     [&old_keys, &new_keys].map(|keys| Some(keys.at(key)?.kind.to_string()));
                 let Some(value) = new.filter(|new| Some(new) != old.as_ref()) else { continue };
@@ -229,7 +229,7 @@ fn as_option_and_copy(
 /// The settings of [`Scenario::lines_to_paste`], as arguments of `--set`.
 fn named_settings(scenario: &Scenario) -> String {
     let mut settings = Vec::new();
-    for parameter in &scenario.parameters {
+    for parameter in &scenario.real_system.parameters {
         if let Some(value) = parameter.usable_value()
             && (parameter.role.is_some() || parameter.changed_value().is_some())
         {
@@ -269,7 +269,7 @@ fn a_changed_key_causes_the_warning_unless_the_named_settings_give_the_same_keys
     let mut warned = 0;
     let mut compared = 0;
     for system in built_in::systems() {
-        let parameters = read(system.path, "").expect(system.path).parameters;
+        let parameters = read(system.path, "").expect(system.path).real_system.parameters;
         let settings = [vec![String::new()], changed_settings(system.path, &parameters)].concat();
         for key in keys_of_settings(&parameters) {
             let scenarios =
@@ -281,10 +281,10 @@ fn a_changed_key_causes_the_warning_unless_the_named_settings_give_the_same_keys
                 }
                 // `run` has no line for a key that amounts to 2.5 retries, and no lines at all if no
                 // setting has changed.
-                let lacks_line = scenario.parameters.iter().any(|one| {
+                let lacks_line = scenario.real_system.parameters.iter().any(|one| {
                     one.equals.as_path().as_deref() == Some(key) && one.usable_value().is_none()
                 });
-                if lacks_line || scenario.changed_parameters().is_empty() {
+                if lacks_line || scenario.real_system.changed_parameters().is_empty() {
                     continue;
                 }
 
@@ -309,14 +309,14 @@ fn without_one_of_their_keys_settings_are_only_named_if_they_still_give_the_scen
     let mut unnamed = 0;
     let mut compared = 0;
     for system in built_in::systems() {
-        let parameters = read(system.path, "").expect(system.path).parameters;
+        let parameters = read(system.path, "").expect(system.path).real_system.parameters;
         let settings = [vec![String::new()], changed_settings(system.path, &parameters)].concat();
         for key in keys_of_settings(&parameters) {
             let scenarios =
                 settings.iter().flat_map(|setting| without_key(system.text, key, setting));
             for (change, scenario) in scenarios {
                 // Then no command prints a line of configuration, or starts a search.
-                if !scenario.follows_parameters() {
+                if !scenario.real_system.may_name_settings() {
                     unnamed += 1;
                     continue;
                 }
@@ -362,7 +362,7 @@ fn no_suggestion_names_a_key_of_a_setting_or_causes_the_warning() {
     let mut tried = 0;
     for system in built_in::systems() {
         let unchanged = read(system.path, "").expect(system.path);
-        let keys = keys_of_settings(&unchanged.parameters);
+        let keys = keys_of_settings(&unchanged.real_system.parameters);
         for options in suggested_options(&unchanged.suggestion) {
             let scenario = read(system.path, &options.join(" ")).expect(system.path);
             let names_key = options.iter().any(|option| {
