@@ -381,9 +381,9 @@ pub(super) fn contradiction(scenario: &Scenario, resolved: &Document) -> Option<
     if let Some(lost) = parameters.iter().find(|parameter| parameter.value.is_none()) {
         let keys = Vec::from_iter(lost.equals.paths.iter().map(|path| printable(&path.name)));
         return Some(format!(
-            "no value of {} gives this scenario, because that setting needs {}",
+            "hbsim cannot tell the value of {}, because {} is missing or does not fit that setting",
             lost.name,
-            keys.join(" and ")
+            keys.join(" or ")
         ));
     }
 
@@ -399,8 +399,9 @@ pub(super) fn contradiction(scenario: &Scenario, resolved: &Document) -> Option<
         let sources = dependent.sources();
         if !sources.is_empty() && dependent.would_change(resolved, &values) {
             return Some(format!(
-                "this scenario is not what you get by setting {}, because that also sets {}; if you \
-                 meant to change a setting of the real system, use its name instead of a key",
+                "the keys of this scenario are not what you get by setting {}, because that also \
+                 sets {}; if you meant to change a setting of the real system, use its name \
+                 instead of a key",
                 Vec::from_iter(sources).join(" and "),
                 printable(&dependent.key)
             ));

@@ -20,7 +20,7 @@ const FACTORS: [f64; 8] = [0.0, 0.013, 0.37, 0.5, 0.9, 1.3, 2.0, 7.7];
 
 fn has_warning(scenario: &Scenario) -> bool {
     let is_contradiction = |text: &String| {
-        text.contains("is not what you get by setting") || text.contains("gives this scenario")
+        text.contains("not what you get by setting") || text.contains("cannot tell the value of")
     };
     scenario.warnings().iter().any(is_contradiction)
 }
