@@ -5,9 +5,11 @@
 //! calculation. Most of these modules add methods to `Scenario`.
 
 pub(super) mod bursts;
+mod faults;
+mod messages;
 pub(super) mod other_timeouts;
 pub(super) mod steady_state;
 pub(super) mod time_scale;
 pub(super) mod timeout_keys;
-pub(super) mod unused_links;
-pub(super) mod warnings;
+mod unused_links;
+mod warnings;

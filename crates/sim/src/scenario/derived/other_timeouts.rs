@@ -54,46 +54,49 @@ impl OtherTimeout {
     }
 }
 
-pub(crate) fn other_timeouts(scenario: &Scenario) -> Vec<(OtherTimeout, Span)> {
-    use OtherTimeout::*;
+impl Scenario {
+    /// The timeouts that are in force besides [`Scenario::timeout`] and its confirmation.
+    pub fn other_timeouts(&self) -> Vec<(OtherTimeout, Span)> {
+        use OtherTimeout::*;
 
-    // Going through TOML finds a key by its name, whichever kind of topology has it.
-    let topology = toml::Value::try_from(&scenario.topology).ok();
-    let of_topology = |timeout: OtherTimeout| {
-        topology.as_ref()?.get(timeout.key().strip_prefix("topology.")?)?.as_str()?.parse().ok()
-    };
-    let cluster = scenario.cluster();
-    let has_standby =
-        cluster.monitors > 1 || cluster.coordinators as usize > scenario.members.groups.len();
-    let connections = scenario.network.connections();
-
-    let mut timeouts = Vec::new();
-    for timeout in [
-        Probe,
-        Connection,
-        Request,
-        Acknowledgement,
-        Renewal,
-        Reconnection,
-        Stall,
-        Takeover,
-        Replacement,
-        Isolation,
-        Region,
-    ] {
-        let length = match (timeout, &scenario.topology) {
-            (Probe, _) if scenario.waits_for_any_reply() => None,
-            (Probe, TopologyConfig::Pull(pull)) => Some(pull.reply_wait),
-            (Probe, TopologyConfig::Peers(_)) => scenario.heartbeat_timing().probe_timeout,
-            (Reconnection, _) if connections.gives_up_on_late_reply => {
-                Some(connections.reconnect_after)
-            }
-            (Region, TopologyConfig::Hierarchical(hierarchy)) => hierarchy.region_timeout(),
-            (Request, _) if !scenario.next_request_ends_wait() => None,
-            (Takeover, _) if !has_standby => None,
-            _ => of_topology(timeout),
+        // Going through TOML finds a key by its name, whichever kind of topology has it.
+        let topology = toml::Value::try_from(&self.topology).ok();
+        let of_topology = |timeout: OtherTimeout| {
+            topology.as_ref()?.get(timeout.key().strip_prefix("topology.")?)?.as_str()?.parse().ok()
         };
-        timeouts.extend(length.map(|length| (timeout, length)));
+        let cluster = self.cluster();
+        let has_standby =
+            cluster.monitors > 1 || cluster.coordinators as usize > self.members.groups.len();
+        let connections = self.network.connections();
+
+        let mut timeouts = Vec::new();
+        for timeout in [
+            Probe,
+            Connection,
+            Request,
+            Acknowledgement,
+            Renewal,
+            Reconnection,
+            Stall,
+            Takeover,
+            Replacement,
+            Isolation,
+            Region,
+        ] {
+            let length = match (timeout, &self.topology) {
+                (Probe, _) if self.waits_for_any_reply() => None,
+                (Probe, TopologyConfig::Pull(pull)) => Some(pull.reply_wait),
+                (Probe, TopologyConfig::Peers(_)) => self.heartbeat_timing().probe_timeout,
+                (Reconnection, _) if connections.gives_up_on_late_reply => {
+                    Some(connections.reconnect_after)
+                }
+                (Region, TopologyConfig::Hierarchical(hierarchy)) => hierarchy.region_timeout(),
+                (Request, _) if !self.next_request_ends_wait() => None,
+                (Takeover, _) if !has_standby => None,
+                _ => of_topology(timeout),
+            };
+            timeouts.extend(length.map(|length| (timeout, length)));
+        }
+        timeouts
     }
-    timeouts
 }

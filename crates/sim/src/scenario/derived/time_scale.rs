@@ -75,63 +75,104 @@ pub struct TimeScale {
     pub heartbeats: f64,
 }
 
-/// How long things take in this scenario.
-pub(crate) fn time_scale(scenario: &Scenario) -> TimeScale {
-    let topology = scenario.topology_model();
-    // A topology that detects failures itself has no policy, and so waits for nothing.
-    let no_waits = VerdictPolicy { successes: 0, ..VerdictPolicy::IMMEDIATE };
-    let policy = scenario.verdict.policy.unwrap_or(no_waits);
-    let interval = topology.heartbeat_schedule.interval.seconds();
-    let (gap, gap_after_failure) = gaps(scenario);
+impl Scenario {
+    /// How long things take in this scenario.
+    pub fn time_scale(&self) -> TimeScale {
+        let topology = self.topology_model();
+        // A topology that detects failures itself has no policy, and so waits for nothing.
+        let no_waits = VerdictPolicy { successes: 0, ..VerdictPolicy::IMMEDIATE };
+        let policy = self.verdict.policy.unwrap_or(no_waits);
+        let interval = topology.heartbeat_schedule.interval.seconds();
+        let (gap, gap_after_failure) = gaps(self);
 
-    // The timeout lasts until the node is declared dead, so it includes the confirmation.
-    let MinMax { min, max } = seconds_to_first_suspicion(scenario);
-    let mut timeout = min + policy.confirm_after.seconds();
-    let mut heartbeats = timeout / interval;
-    let detector = scenario.detector.kind.implementation();
-    if let Some(probes) = detector.probes_to_miss()
-        && let Some(probe_timeout) = topology.probe_timeout
-    {
-        let probes = f64::from(probes);
-        // The timeout includes the wait for the last reply, which is not a further probe.
-        if !scenario.detector.counts_late_replies() {
-            heartbeats -= probe_timeout.seconds() / interval;
+        // The timeout lasts until the node is declared dead, so it includes the confirmation.
+        let MinMax { min, max } = seconds_to_first_suspicion(self);
+        let mut timeout = min + policy.confirm_after.seconds();
+        let mut heartbeats = timeout / interval;
+        let detector = self.detector.kind.implementation();
+        if let Some(probes) = detector.probes_to_miss()
+            && let Some(probe_timeout) = topology.probe_timeout
+        {
+            let probes = f64::from(probes);
+            // The timeout includes the wait for the last reply, which is not a further probe.
+            if !self.detector.counts_late_replies() {
+                heartbeats -= probe_timeout.seconds() / interval;
+            }
+            // The detector assumes one interval for each probe. Use the real gaps instead: the first
+            // missed probe follows a success, and each further one follows a failure.
+            timeout += gap + (probes - 1.0) * gap_after_failure - probes * interval;
         }
-        // The detector assumes one interval for each probe. Use the real gaps instead: the first
-        // missed probe follows a success, and each further one follows a failure.
-        timeout += gap + (probes - 1.0) * gap_after_failure - probes * interval;
+
+        // To be trusted again, a node may have to wait for the pause guard, its probation and a number
+        // of successful heartbeats.
+        let hold = policy.local_pause_guard.map_or(0.0, |guard| guard.hold.seconds());
+        let recovery = hold + policy.probation.seconds() + f64::from(policy.successes) * gap;
+
+        let check_period = self.detector.check.period().seconds();
+        // A heartbeat that only counts from the next check waits for one, too.
+        let checks = if self.detector.timestamp == HeartbeatTimestamp::Noticed { 2.0 } else { 1.0 };
+        let jitter = policy.confirm_jitter.seconds();
+        let longest_timeout = timeout + (max - min) + jitter + checks * check_period;
+
+        let push_pull = topology.push_pull_interval.seconds().min(MOST_HEARTBEATS_TO_SETTLE * gap);
+        let warmup = seconds_to_settle(self, policy, gap).max(push_pull);
+
+        let restart_time =
+            self.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
+        let restart = (restart_time <= LONGEST_RESTART_S)
+            .then_some(restart_time + self.time_to_start().seconds());
+
+        let cycles = if self.has_clock_drift() { CYCLES_WITH_DRIFT } else { 1.0 };
+        TimeScale {
+            gap,
+            cycle: gap.max(check_period) * cycles,
+            push_pull,
+            timeout,
+            longest_timeout,
+            recovery,
+            restart,
+            warmup,
+            heartbeats,
+        }
     }
 
-    // To be trusted again, a node may have to wait for the pause guard, its probation and a number
-    // of successful heartbeats.
-    let hold = policy.local_pause_guard.map_or(0.0, |guard| guard.hold.seconds());
-    let recovery = hold + policy.probation.seconds() + f64::from(policy.successes) * gap;
+    /// The timeout that the settings state.
+    pub fn timeout(&self) -> Timeout {
+        if let Some(timeout) = timeout_of_topology(self) {
+            return timeout;
+        }
+        let detector = self.detector.kind.implementation();
+        match detector.timeout() {
+            Some(timeout) => Timeout::Fixed(timeout),
+            None if detector.learns() => Timeout::Learned,
+            None => {
+                let confirmation =
+                    self.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
+                Timeout::Fixed(Span::from_seconds(
+                    self.time_scale().timeout - confirmation.seconds(),
+                ))
+            }
+        }
+    }
 
-    let check_period = scenario.detector.check.period().seconds();
-    // A heartbeat that only counts from the next check waits for one, too.
-    let checks = if scenario.detector.timestamp == HeartbeatTimestamp::Noticed { 2.0 } else { 1.0 };
-    let jitter = policy.confirm_jitter.seconds();
-    let longest_timeout = timeout + (max - min) + jitter + checks * check_period;
-
-    let push_pull = topology.push_pull_interval.seconds().min(MOST_HEARTBEATS_TO_SETTLE * gap);
-    let warmup = seconds_to_settle(scenario, policy, gap).max(push_pull);
-
-    let restart_time =
-        scenario.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
-    let restart = (restart_time <= LONGEST_RESTART_S)
-        .then_some(restart_time + scenario.time_to_start().seconds());
-
-    let cycles = if scenario.has_clock_drift() { CYCLES_WITH_DRIFT } else { 1.0 };
-    TimeScale {
-        gap,
-        cycle: gap.max(check_period) * cycles,
-        push_pull,
-        timeout,
-        longest_timeout,
-        recovery,
-        restart,
-        warmup,
-        heartbeats,
+    /// The time that the settings allow for a detection. News that members pass on needs time, too.
+    pub fn time_to_detect(&self) -> Span {
+        let scale = self.time_scale();
+        let properties = self.topology_properties();
+        // A leader can wait longer for its followers than they wait for it.
+        let of_detector = match self.detector_silence() {
+            Some(silence) if !self.detector.is_disabled() => silence.max,
+            _ => Span::ZERO,
+        };
+        let timeout = Span::from_seconds(scale.longest_timeout).max(of_detector);
+        if properties.heartbeats.are_relayed {
+            return timeout + properties.time_to_spread(self.cluster());
+        }
+        let wait_for_report = match self.topology_model().detection {
+            DetectionModel::Reports { interval, waits_for_next: true } => interval,
+            _ => Span::ZERO,
+        };
+        timeout + Span::from_seconds(scale.gap) + wait_for_report
     }
 }
 
@@ -154,45 +195,6 @@ fn time_to_learn(scenario: &Scenario) -> Span {
     let detector = scenario.detector.kind.implementation();
     let (gap, _) = gaps(scenario);
     if detector.learns() { detector.time_to_learn(Span::from_seconds(gap)) } else { Span::ZERO }
-}
-
-/// The timeout that the settings state.
-pub(crate) fn timeout(scenario: &Scenario) -> Timeout {
-    if let Some(timeout) = timeout_of_topology(scenario) {
-        return timeout;
-    }
-    let detector = scenario.detector.kind.implementation();
-    match detector.timeout() {
-        Some(timeout) => Timeout::Fixed(timeout),
-        None if detector.learns() => Timeout::Learned,
-        None => {
-            let confirmation =
-                scenario.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
-            Timeout::Fixed(Span::from_seconds(
-                time_scale(scenario).timeout - confirmation.seconds(),
-            ))
-        }
-    }
-}
-
-/// The time that the settings allow for a detection. News that members pass on needs time, too.
-pub(crate) fn time_to_detect(scenario: &Scenario) -> Span {
-    let scale = time_scale(scenario);
-    let properties = scenario.topology_properties();
-    // A leader can wait longer for its followers than they wait for it.
-    let of_detector = match scenario.detector_silence() {
-        Some(silence) if !scenario.detector.is_disabled() => silence.max,
-        _ => Span::ZERO,
-    };
-    let timeout = Span::from_seconds(scale.longest_timeout).max(of_detector);
-    if properties.heartbeats.are_relayed {
-        return timeout + properties.time_to_spread(scenario.cluster());
-    }
-    let wait_for_report = match scenario.topology_model().detection {
-        DetectionModel::Reports { interval, waits_for_next: true } => interval,
-        _ => Span::ZERO,
-    };
-    timeout + Span::from_seconds(scale.gap) + wait_for_report
 }
 
 /// The timeout that the topology sets; `None` if it leaves that to the detector.

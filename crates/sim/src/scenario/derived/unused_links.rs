@@ -21,47 +21,49 @@ pub(super) fn unused_link_warnings(scenario: &Scenario) -> Vec<String> {
         );
     }
     let kind = scenario.topology.kind();
-    for name in unused_links_and_faults(scenario) {
+    for name in scenario.parts_without_effect() {
         warnings.push(format!("{name} has no effect, because {kind} sends no message that way"));
     }
     warnings
 }
 
-/// The names of the links and faults that affect no message.
-pub(crate) fn unused_links_and_faults(scenario: &Scenario) -> Vec<String> {
-    let routes = routes(scenario);
-    let is_used = |from: &[Range<u32>], to: &[Range<u32>]| {
-        routes.iter().any(|route| leads_from_to(route, from, to))
-    };
+impl Scenario {
+    /// The names of the links and faults that affect no message of the topology.
+    pub fn parts_without_effect(&self) -> Vec<String> {
+        let routes = routes(self);
+        let is_used = |from: &[Range<u32>], to: &[Range<u32>]| {
+            routes.iter().any(|route| leads_from_to(route, from, to))
+        };
 
-    let mut names = Vec::new();
-    for (position, link) in scenario.network.links.iter().enumerate() {
-        if !is_used(&link.from.ranges(), &link.to.ranges()) {
-            names.push(format!("network.links.{position}"));
+        let mut names = Vec::new();
+        for (position, link) in self.network.links.iter().enumerate() {
+            if !is_used(&link.from.ranges(), &link.to.ranges()) {
+                names.push(format!("network.links.{position}"));
+            }
         }
+        for (position, fault) in self.own_faults().iter().enumerate() {
+            // A partition can also keep clients from their nodes.
+            if let FaultConfig::Partition(partition) = fault
+                && !partition.leaves_members_out(self.cluster())
+                && self.clients.is_some()
+            {
+                continue;
+            }
+            // It can also keep a monitor from renewing its own lease.
+            if matches!(fault, FaultConfig::Partition(_))
+                && self.topology_properties().process.monitor_lease.is_some()
+                && fault.implementation().affects_observers(&self.cluster())
+            {
+                continue;
+            }
+            if let Some(affected) = fault.affected_links(self.cluster())
+                && !affected.iter().any(|links| is_used(&links.senders, &links.receivers))
+            {
+                names.push(self.fault_name(position));
+            }
+        }
+        names
     }
-    for (position, fault) in scenario.own_faults().iter().enumerate() {
-        // A partition can also keep clients from their nodes.
-        if let FaultConfig::Partition(partition) = fault
-            && !partition.leaves_members_out(scenario.cluster())
-            && scenario.clients.is_some()
-        {
-            continue;
-        }
-        // It can also keep a monitor from renewing its own lease.
-        if matches!(fault, FaultConfig::Partition(_))
-            && scenario.topology_properties().process.monitor_lease.is_some()
-            && fault.implementation().affects_observers(&scenario.cluster())
-        {
-            continue;
-        }
-        if let Some(affected) = fault.affected_links(scenario.cluster())
-            && !affected.iter().any(|links| is_used(&links.senders, &links.receivers))
-        {
-            names.push(scenario.fault_name(position));
-        }
-    }
-    names
 }
 
 /// The ways on which the topology may send messages.

@@ -1,7 +1,7 @@
 //! Warnings about settings that are valid but probably not intended.
 //!
-//! A simulation only comes with the [`warnings`] that it cannot show itself. [`predictions`] of what
-//! will go wrong are for `check`, which simulates nothing.
+//! A simulation only comes with the [`Scenario::warnings`] that it cannot show itself.
+//! [`predictions`] of what will go wrong are for `check`, which simulates nothing.
 
 use hbsim_base::units::Span;
 use hbsim_engine::detectors::SilenceStart;
@@ -13,19 +13,106 @@ use hbsim_engine::topologies::TopologyConfig;
 use super::unused_links::unused_link_warnings;
 use crate::scenario::Scenario;
 
-/// Settings without effect, and the broken rules of a preset.
-pub(crate) fn warnings(scenario: &Scenario) -> Vec<String> {
-    let mut warnings = [notes(scenario), scenario.real_system.traps()].concat();
-    warnings.extend(scenario.real_system.notes_on_ignored_settings(|_| true));
-    if !scenario.left_out.is_empty() {
-        warnings.push(format!("left out: {}", scenario.left_out.join(", ")));
+impl Scenario {
+    /// Warnings about settings that are valid but probably not intended.
+    pub fn warnings(&self) -> Vec<String> {
+        let mut warnings = [self.notes(), self.real_system.traps()].concat();
+        warnings.extend(self.real_system.notes_on_ignored_settings(|_| true));
+        if !self.left_out.is_empty() {
+            warnings.push(format!("left out: {}", self.left_out.join(", ")));
+        }
+        warnings
     }
-    warnings
+
+    /// The same, and what will probably go wrong. That is for commands that simulate nothing.
+    pub fn warnings_with_predictions(&self) -> Vec<String> {
+        [self.warnings(), predictions(self)].concat()
+    }
+
+    /// The warnings about settings that were overridden or have no effect. Unlike most other
+    /// warnings, they are also shown for sweeps and comparisons.
+    pub fn notes(&self) -> Vec<String> {
+        let fault_warnings =
+            self.faults.iter().filter_map(|fault| fault_warning(self, fault)).collect();
+        [
+            self.side_effects.clone(),
+            keys_without_effect(self),
+            fault_warnings,
+            warmup_warnings(self),
+            unused_link_warnings(self),
+        ]
+        .concat()
+    }
+
+    /// The warnings about timeouts that expire although nothing is wrong.
+    pub fn timeout_warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        let interval = self.heartbeat_timing().interval;
+        if let Some(silence) = self.detector_silence()
+            && self.has_too_short_timeout()
+        {
+            let spreads_by_gossip = self.topology_model().cost.tables > 0.0;
+            let effect = if spreads_by_gossip {
+                "observers will consider live nodes dead before their heartbeats have spread"
+            } else {
+                "live nodes will be declared dead between two heartbeats"
+            };
+            warnings.push(format!(
+                "a timeout of {} is too short for heartbeats every {interval}: {effect}",
+                timeout_as_written(self, silence.max)
+            ));
+        }
+
+        let usual_links = [&self.network.default].into_iter().chain(&self.network.between_regions);
+        let median_latency = usual_links.map(|link| link.latency.quantile(0.5)).fold(0.0, f64::max);
+        let median_round_trip = 2.0 * median_latency;
+        if let Some(timeout) = self.heartbeat_timing().probe_timeout
+            && median_round_trip > timeout.seconds()
+            && self.round_trip_limit().is_some()
+        {
+            warnings.push(format!(
+                "the probe_timeout of {timeout} is shorter than most round trips: live nodes \
+             will be suspected"
+            ));
+        }
+        warnings.extend(lease_warning(self));
+        warnings
+    }
+
+    /// Whether observers give up on a live node even if no heartbeat is late or lost.
+    pub fn has_too_short_timeout(&self) -> bool {
+        let Some(silence) = self.detector_silence() else { return false };
+        let interval = self.heartbeat_timing().interval;
+        let confirmation = self.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
+        let tolerated = silence.max + confirmation;
+
+        // Where members pass on tables, as in gossip, the timeout must also last until a heartbeat
+        // has spread. In each round, it reaches 1 + `tables_per_interval` times as many members.
+        let tables_per_interval = self.topology_model().cost.tables;
+        if tables_per_interval > 0.0 {
+            if self.detector.kind.implementation().learns() {
+                return false; // `silence` assumes steady heartbeats, but those of gossip are irregular.
+            }
+            let rounds =
+                libm::log(self.cluster().members.into()) / libm::log(1.0 + tables_per_interval);
+            if tolerated.seconds() < rounds * interval.seconds() {
+                return true;
+            }
+        }
+
+        // A timeout of exactly one interval is only enough if no heartbeat is slower than the last.
+        let latency_varies = || {
+            let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);
+            latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))
+        };
+        silence.since == SilenceStart::LastHeartbeat
+            && (tolerated < interval || (tolerated == interval && latency_varies()))
+    }
 }
 
 /// What the runs will probably show, although the user does not expect it.
-pub(crate) fn predictions(scenario: &Scenario) -> Vec<String> {
-    let mut warnings = timeout_warnings(scenario);
+fn predictions(scenario: &Scenario) -> Vec<String> {
+    let mut warnings = scenario.timeout_warnings();
     if let Some(silence) = scenario.detector_silence()
         && !scenario.detector.is_disabled()
         && silence.min >= scenario.duration
@@ -62,87 +149,6 @@ pub(crate) fn predictions(scenario: &Scenario) -> Vec<String> {
         warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
     }
     warnings
-}
-
-/// The warnings about settings that were overridden or have no effect. Unlike most other warnings,
-/// they are also shown for sweeps and comparisons.
-pub(crate) fn notes(scenario: &Scenario) -> Vec<String> {
-    let fault_warnings =
-        scenario.faults.iter().filter_map(|fault| fault_warning(scenario, fault)).collect();
-    [
-        scenario.side_effects.clone(),
-        keys_without_effect(scenario),
-        fault_warnings,
-        warmup_warnings(scenario),
-        unused_link_warnings(scenario),
-    ]
-    .concat()
-}
-
-/// The warnings about timeouts that expire although nothing is wrong.
-pub(crate) fn timeout_warnings(scenario: &Scenario) -> Vec<String> {
-    let mut warnings = Vec::new();
-    let interval = scenario.heartbeat_timing().interval;
-    if let Some(silence) = scenario.detector_silence()
-        && has_too_short_timeout(scenario)
-    {
-        let spreads_by_gossip = scenario.topology_model().cost.tables > 0.0;
-        let effect = if spreads_by_gossip {
-            "observers will consider live nodes dead before their heartbeats have spread"
-        } else {
-            "live nodes will be declared dead between two heartbeats"
-        };
-        warnings.push(format!(
-            "a timeout of {} is too short for heartbeats every {interval}: {effect}",
-            timeout_as_written(scenario, silence.max)
-        ));
-    }
-
-    let usual_links =
-        [&scenario.network.default].into_iter().chain(&scenario.network.between_regions);
-    let median_latency = usual_links.map(|link| link.latency.quantile(0.5)).fold(0.0, f64::max);
-    let median_round_trip = 2.0 * median_latency;
-    if let Some(timeout) = scenario.heartbeat_timing().probe_timeout
-        && median_round_trip > timeout.seconds()
-        && scenario.round_trip_limit().is_some()
-    {
-        warnings.push(format!(
-            "the probe_timeout of {timeout} is shorter than most round trips: live nodes \
-             will be suspected"
-        ));
-    }
-    warnings.extend(lease_warning(scenario));
-    warnings
-}
-
-/// Whether observers give up on a live node even if no heartbeat is late or lost.
-pub(crate) fn has_too_short_timeout(scenario: &Scenario) -> bool {
-    let Some(silence) = scenario.detector_silence() else { return false };
-    let interval = scenario.heartbeat_timing().interval;
-    let confirmation = scenario.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
-    let tolerated = silence.max + confirmation;
-
-    // Where members pass on tables, as in gossip, the timeout must also last until a heartbeat
-    // has spread. In each round, it reaches 1 + `tables_per_interval` times as many members.
-    let tables_per_interval = scenario.topology_model().cost.tables;
-    if tables_per_interval > 0.0 {
-        if scenario.detector.kind.implementation().learns() {
-            return false; // `silence` assumes steady heartbeats, but those of gossip are irregular.
-        }
-        let rounds =
-            libm::log(scenario.cluster().members.into()) / libm::log(1.0 + tables_per_interval);
-        if tolerated.seconds() < rounds * interval.seconds() {
-            return true;
-        }
-    }
-
-    // A timeout of exactly one interval is only enough if no heartbeat is slower than the last.
-    let latency_varies = || {
-        let mut latencies = scenario.network.deliveries().map(|delivery| &delivery.latency);
-        latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))
-    };
-    silence.since == SilenceStart::LastHeartbeat
-        && (tolerated < interval || (tolerated == interval && latency_varies()))
 }
 
 /// Warns of keys that have no effect because of other settings. These are not errors, because a

@@ -478,6 +478,16 @@ pub(super) fn names(parameters: &[Parameter]) -> String {
 }
 
 impl RealSystem {
+    /// The parameter of this name, if the system has one.
+    pub fn parameter(&self, name: &str) -> Option<&Parameter> {
+        self.parameters.iter().find(|one| one.name == name)
+    }
+
+    /// The parameter that is the interval or the timeout, if the system has one.
+    pub fn parameter_with_role(&self, role: ParameterRole) -> Option<&Parameter> {
+        self.parameters.iter().find(|one| one.role == Some(role))
+    }
+
     /// The parameters that differ from their defaults: `node-monitor-grace-period: 50s → 20s`.
     pub fn changed_parameters(&self) -> Vec<String> {
         let mut changes = Vec::new();

@@ -219,22 +219,29 @@ fn has_own_network(scenario: &Scenario) -> bool {
     scenario.network.deliveries().any(is_own)
 }
 
-/// The words with which results name the conditions: `on a quiet network`.
-pub(crate) fn conditions_text(scenario: &Scenario) -> String {
-    let disturbs_live_nodes = scenario
-        .own_faults()
-        .iter()
-        .any(|fault| !fault.stops_nodes() && !scenario.has_no_effect(fault));
-    let conditions = scenario.conditions.as_ref();
-    let about = conditions.map_or("on a quiet network", |conditions| &conditions.about);
-    let own = match (has_own_network(scenario), disturbs_live_nodes) {
-        (true, true) => "network and faults",
-        (true, false) => "network",
-        (false, true) => "faults",
-        (false, false) => return about.to_owned(),
-    };
-    if conditions.is_none_or(|conditions| conditions.name == "quiet") {
-        return format!("with the scenario's own {own}");
+impl Scenario {
+    /// The words with which results name the conditions: `on a quiet network`.
+    pub fn conditions_text(&self) -> String {
+        let disturbs_live_nodes = self
+            .own_faults()
+            .iter()
+            .any(|fault| !fault.stops_nodes() && !self.has_no_effect(fault));
+        let conditions = self.conditions.as_ref();
+        let about = conditions.map_or("on a quiet network", |conditions| &conditions.about);
+        let own = match (has_own_network(self), disturbs_live_nodes) {
+            (true, true) => "network and faults",
+            (true, false) => "network",
+            (false, true) => "faults",
+            (false, false) => return about.to_owned(),
+        };
+        if conditions.is_none_or(|conditions| conditions.name == "quiet") {
+            return format!("with the scenario's own {own}");
+        }
+        format!("{about}, with the scenario's own {own}")
     }
-    format!("{about}, with the scenario's own {own}")
+
+    /// What the logs of the conditions contain, and what they cannot show.
+    pub fn conditions_notes(&self) -> &[String] {
+        self.conditions.as_ref().map_or(&[], |conditions| &conditions.notes)
+    }
 }
