@@ -42,7 +42,7 @@ use hbsim_sim::sweep::Sweep;
 use hbsim_test_support::project;
 use hbsim_test_support::snapshots::{difference, must_all_agree};
 
-use crate::program::{CPU_LIMIT_S, ProgramOutput, run, scratch, utf8, with_limits};
+use crate::helpers::program::{CPU_LIMIT_S, ProgramOutput, run, scratch, utf8, with_limits};
 
 /// The folder of the cases.
 const FOLDER: &str = "tests/data/bad";

@@ -38,7 +38,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use hbsim_test_support::project;
 use hbsim_test_support::snapshots::is_rewriting;
 
-use crate::program::hbsim;
+use crate::helpers::program::hbsim;
 use code_block::{CodeBlock, Command, Page};
 use command_folder::{CommandFolder, OutputCache};
 

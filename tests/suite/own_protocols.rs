@@ -11,7 +11,7 @@ use hbsim_test_support::generated::Generated;
 use hbsim_test_support::project;
 use serde_json::json;
 
-use crate::csv_table::CsvTable;
+use crate::helpers::csv_table::CsvTable;
 use protocols::{Central, Everybody, Faulty, Successor};
 
 const SMALL: &str = "duration = '3m'\nreplications = 4\ncluster.nodes = 8\nnetwork.loss = 0.2\n\

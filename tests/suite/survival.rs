@@ -27,7 +27,7 @@ use hbsim::cli::Experiment;
 use hbsim_engine::protocol::mix;
 use hbsim_sim::runner::Journal;
 
-use crate::program::{ProgramOutput, command, run, scratch};
+use crate::helpers::program::{ProgramOutput, command, run, scratch};
 
 /// Three runs of 24 combinations, so the journal has 72 runs.
 const SWEEP: &str = r#"

@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::{assert_rejected, cases};
-use crate::program::{scratch, utf8};
+use crate::helpers::program::{scratch, utf8};
 
 #[test]
 fn an_error_in_an_argument_names_the_argument() {

@@ -8,7 +8,7 @@ use hbsim_base::config::{ValueType, without_item_numbers};
 use hbsim_sim::scenario::keys::ALL_KEYS;
 use toml::{Table, Value};
 
-use crate::program::{ProgramOutput, command, hbsim_with_input, run};
+use crate::helpers::program::{ProgramOutput, command, hbsim_with_input, run};
 
 const SCENARIO: &str = include_str!("../../data/all-texts.toml");
 

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use hbsim_test_support::project;
 
-use crate::program::{ProgramOutput, run, scratch};
+use crate::helpers::program::{ProgramOutput, run, scratch};
 
 /// Where a file comes from.
 enum Source {

@@ -14,7 +14,7 @@ use hbsim_test_support::snapshots::is_rewriting;
 
 use super::code_block::{CodeBlock, Page};
 use super::command_folder::run_in_shell;
-use crate::program::scratch;
+use crate::helpers::program::scratch;
 
 const FOLDER: &str = "tests/transcripts";
 

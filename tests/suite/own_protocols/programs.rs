@@ -7,8 +7,8 @@ use std::process::{Child, Command, Stdio};
 
 use hbsim_test_support::project;
 
-use crate::csv_table::CsvTable;
-use crate::program::{ProgramOutput, command, scratch, wait};
+use crate::helpers::csv_table::CsvTable;
+use crate::helpers::program::{ProgramOutput, command, scratch, wait};
 
 const SCENARIO: &str = "duration = '1m'\nreplications = 3\nseed = 7\ncluster.nodes = 2\n\
     topology.kind = 'pair'\ndetector = { kind = 'timeout', timeout = '3500ms' }\n\
@@ -194,7 +194,8 @@ fn a_failure_prints_the_command_that_shows_it() {
 
         let why = error.lines().find_map(|line| line.strip_prefix("hbsim why")).expect(&error);
         let arguments = ["-c", &format!("\"$0\" why {why}"), env!("CARGO_BIN_EXE_hbsim")];
-        let output = crate::program::run(Command::new("sh").args(arguments).current_dir(&folder));
+        let output =
+            crate::helpers::program::run(Command::new("sh").args(arguments).current_dir(&folder));
         let answer = format!("At {time} in run 0, the protocol failed on n1");
         assert!(output.stdout.starts_with(&answer), "{why}: {}{}", output.stdout, output.stderr);
     }

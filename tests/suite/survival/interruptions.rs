@@ -8,7 +8,7 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use super::{RESUME, Random, SWEEP, TestFolder, assert_same_files};
-use crate::program::wait;
+use crate::helpers::program::wait;
 
 pub(super) fn send_signal(name: &str, process: &Child) {
     let status = Command::new("kill").args([format!("-{name}"), process.id().to_string()]).status();

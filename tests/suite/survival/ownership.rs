@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use super::interruptions::send_signal;
 use super::{SINGLE, TestFolder, files_in};
-use crate::program::wait;
+use crate::helpers::program::wait;
 
 const RUN: &str = "hbsim run small.toml --quiet";
 

@@ -1,0 +1,3 @@
+//! The answers hold for random scenarios, too.
+
+mod conclusions;

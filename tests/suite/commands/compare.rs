@@ -1,0 +1,96 @@
+//! `hbsim compare`
+
+use std::fs;
+
+use hbsim_test_support::project;
+use hbsim_test_support::snapshots::{difference, must_all_agree};
+
+use crate::helpers::csv_table::CsvTable;
+use crate::helpers::program::{hbsim, hbsim_ok, hbsim_with_input, scratch, utf8};
+
+#[test]
+fn a_row_equals_the_result_of_run_with_the_same_changes() {
+    let changes =
+        ["--set", "faults.0.nodes=n3", "--seed", "7", "--replications", "3", "--format", "csv"];
+    let both = hbsim_ok(&[&["compare", "first", "timeout-or-misses"], &changes[..]].concat());
+    let table = CsvTable::parse(&both.stdout);
+    assert_eq!(table.rows().len(), 2);
+    for (row, name) in table.rows().zip(["first", "timeout-or-misses"]) {
+        // The table of `run` shows more, so its CSV has further columns.
+        let alone = CsvTable::parse(&hbsim_ok(&[&["run", name], &changes[..]].concat()).stdout);
+        for column in &table.columns {
+            assert_eq!(alone.column(column), [row.text(column)], "{name}: {column}");
+        }
+    }
+    assert!(both.stderr.contains("All scenarios have the same 3 crashes"), "{}", both.stderr);
+    let json =
+        hbsim_ok(&["compare", "first", "pull", "--replications", "2", "--format", "json"]).stdout;
+    assert_eq!(json.matches("\"digest\"").count(), 2);
+}
+
+#[test]
+fn a_folder_contains_scenarios_in_the_order_of_their_names() {
+    let folder = scratch("compare-folder");
+    let small = "cluster = { nodes = 5 }\ntopology = { kind = \"pairs\" }\n\
+                 detector = { kind = \"timeout\", timeout = \"3s\" }\n";
+    for name in ["b.toml", "a.toml", "no-scenario.txt"] {
+        fs::write(folder.join(name), small).expect("the file can be written");
+    }
+    let table = CsvTable::parse(&hbsim_ok(&["compare", utf8(&folder), "--format", "csv"]).stdout);
+    assert_eq!(table.column("scenario"), ["a", "b"]);
+    assert_eq!(hbsim_with_input(small, &["compare", "-"]).code, Some(0));
+}
+
+#[test]
+fn comparisons_are_as_stored_in_tests_compare() {
+    let mut differences = Vec::new();
+    for (name, arguments) in [
+        ("timeouts", &["tests/data/compare/timeouts"][..]),
+        ("one-run", &["tests/data/compare/timeouts", "--replications", "1"]),
+        ("no-crashes", &["tests/data/compare/timeouts", "--set", "faults=[]"]),
+        (
+            "no-false-positives",
+            &["tests/data/compare/timeouts/stoic.toml", "tests/data/compare/timeouts/brisk.toml"],
+        ),
+        ("one-scenario", &["tests/data/compare/lonely.toml", "tests/data/compare/lonely.toml"]),
+        ("different-crashes", &["first", "ties", "--replications", "2"]),
+    ] {
+        let report = hbsim_ok(&[&["compare", "--quiet", "--all"], arguments].concat()).stdout;
+        assert!(report.lines().all(|line| line.chars().count() <= 80), "{name}\n{report}");
+        differences
+            .extend(difference(&project().join(format!("tests/data/compare/{name}.txt")), &report));
+    }
+    must_all_agree(&differences);
+}
+
+#[test]
+fn the_output_folder_contains_the_table_and_a_manifest() {
+    let out = scratch("compare-out").join("deep/out");
+    let compare = ["compare", "tests/data/compare/timeouts", "--quiet", "--format"];
+    let summary = hbsim_ok(&[&compare[..], &["csv", "--out", utf8(&out)]].concat()).stdout;
+    let read = |file: &str| fs::read_to_string(out.join(file)).expect("the file was written");
+    assert_eq!(read("summary.csv"), summary);
+    let manifest = read("manifest.toml");
+    for line in ["command = \"hbsim compare ", "engine_revision = ", "digests = ["] {
+        assert!(manifest.lines().any(|found| found.starts_with(line)), "{line}\n{manifest}");
+    }
+    hbsim_ok(&["compare", "tests/data/compare/lonely.toml", "--out", utf8(&out), "--replace"]);
+    assert_eq!(CsvTable::read(&out, "summary.csv").rows().len(), 1);
+}
+
+#[test]
+fn a_results_folder_can_be_compared_without_simulating_again() {
+    let out = scratch("compare-results").join("out");
+    let scenario = "tests/data/compare/lonely.toml";
+    hbsim_ok(&["run", scenario, "--out", utf8(&out), "--quiet"]);
+    let simulated = hbsim_ok(&["compare", scenario, scenario, "--quiet"]).stdout;
+    assert_eq!(hbsim_ok(&["compare", scenario, utf8(&out), "--quiet"]).stdout, simulated);
+    let assert_rejected = |options: &[&str], words: &str| {
+        let output = hbsim(&[&["compare", scenario, utf8(&out)], options].concat());
+        assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""), "{options:?}");
+        assert!(output.stderr.contains(words), "{}", output.stderr);
+        assert!(output.stderr.contains("/scenario.toml"), "{}", output.stderr);
+    };
+    assert_rejected(&["--seed", "2"], "cannot change the results");
+    hbsim_ok(&["compare", utf8(&out.join("scenario.toml")), scenario, "--quiet"]);
+}

@@ -1,0 +1,4 @@
+//! The presets behave like the real systems that they stand for.
+
+mod real_servers;
+mod sentinel;

@@ -1,0 +1,3 @@
+//! The simulation does the same in random scenarios.
+
+mod regions;

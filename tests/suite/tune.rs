@@ -1,0 +1,7 @@
+//! `hbsim tune`: its options, its answers, and whether its promises hold.
+
+mod answers;
+mod command;
+mod generated;
+mod plain_runs;
+mod recommendations;
