@@ -2,12 +2,13 @@
 
 mod causes;
 mod caveats;
-mod counting;
 mod csv_columns;
 mod drawings;
+mod false_positives;
 mod findings;
 mod generated;
+mod goals;
+mod leaders;
 mod plain_text;
 mod reports;
 mod tables;
-mod true_statements;

@@ -3,3 +3,6 @@
 
 pub(crate) mod csv_table;
 pub(crate) mod program;
+pub(crate) mod results;
+pub(crate) mod small_scenario;
+pub(crate) mod standard_input;

@@ -2,6 +2,7 @@
 
 mod answers;
 mod command;
+mod false_positives;
 mod generated;
 mod plain_runs;
 mod recommendations;

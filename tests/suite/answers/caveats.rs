@@ -8,6 +8,8 @@ use hbsim_test_support::built_in;
 
 use crate::helpers::csv_table::CsvTable;
 use crate::helpers::program::{ProgramOutput, command, run, scratch};
+use crate::helpers::small_scenario::check;
+use crate::helpers::standard_input::{MONITOR, text};
 
 /// Without changes, it has no caveat.
 const PLAIN: &str = "duration = '2m'
@@ -540,4 +542,110 @@ fn a_timeout_below_the_interval_is_the_cause_of_its_false_positives() {
         let answer = folder.hbsim(&format!("run plain.toml {changes}")).stdout;
         assert!(answer.contains(cause), "{changes}: {answer}");
     }
+}
+
+#[test]
+fn the_suggested_duration_is_long_enough_for_the_fault() {
+    for (fault, name, duration) in [
+        ("kind = 'pause', nodes = 'each', mtbf = '10m', for = '9s'", "", ""),
+        ("kind = 'pause', nodes = 'n0', at = '1m', for = '9s'", "", ""),
+        ("kind = 'pause', nodes = 'n0', every = '4m', for = '9s'", "", ""),
+        ("kind = 'pause', nodes = 'each', mtbf = '1d', for = '9s'", "the pause", "2h"),
+        ("kind = 'pause', nodes = 'm0', mtbf = '1d', for = '9s'", "the pause", "8h"),
+        ("kind = 'partition', isolate = 'switch', mtbf = '1d', for = '9s'", "the partition", "8h"),
+        ("kind = 'partition', isolate = 'n0..n2', mtbf = '1d', for = '9s'", "the partition", "8h"),
+        (
+            "kind = 'partition', groups = ['n0', 'm0'], mtbf = '1d', for = '9s'",
+            "the partition",
+            "8h",
+        ),
+        ("kind = 'partition', isolate = 'each', mtbf = '1d'", "the partition", "2h"),
+        ("kind = 'crash', nodes = 'each', mtbf = '1d'", "the crash", "2h"),
+        ("kind = 'crash', nodes = 'each', mtbf = '1d', for = '9s'", "the crash", "2h"),
+        // Every run has this pause, but far more often than once a day.
+        ("kind = 'pause', nodes = 'n0', at = '1m', every = '1d', for = '9s'", "the pause", "3d"),
+        (
+            "kind = 'replay', nodes = 'each', period = '1d', events = [{ kind = 'pause', at = \
+             '1h', for = '9s' }]",
+            "each event of the replay",
+            "2h",
+        ),
+    ] {
+        let scenario =
+            format!("cluster.nodes = 4\nreplications = 10\n{MONITOR}\nfaults = [{{ {fault} }}]");
+        let answer = text(&scenario, "run -");
+        if name.is_empty() {
+            assert!(!answer.contains("too short"), "{fault}: {answer}");
+            continue;
+        }
+
+        let sentence = format!(
+            "too short for {name} in faults.0 to occur a few times; with as many runs, that needs duration={duration}."
+        );
+        assert!(answer.contains(&sentence), "{fault}: {answer}");
+        let longer = text(&scenario, &format!("run - --set duration={duration}"));
+        assert!(!longer.contains("too short"), "{fault}: {longer}");
+    }
+}
+
+#[test]
+fn an_answer_names_what_lowers_its_counts() {
+    let two_crash = "--set=faults=[{kind='crash',nodes='n0..n1',at='1m'}]";
+    let sweep = "sweep b.toml --sweep=timeout=2s,3s";
+    let rows = [
+        ("run b.toml --set=warmup=30s", "10 runs of 120 s, including a warm-up of 30 s, with", ""),
+        ("run b.toml", "10 runs of 120 s with", "warm-up"),
+        (&format!("{sweep} --set=loss=0.2 {two_crash}"), "are not running for 20 % of the", ""),
+        (
+            &format!("compare b.toml --topologies=centralized,pull --set=loss=0.2 {two_crash}"),
+            "are not running for 20 % of the",
+            "",
+        ),
+        (&format!("{sweep} {two_crash}"), "0 means fewer than", "not running"),
+        // In the second row, nodes are down for longer, but there is no false positive.
+        (
+            &format!(
+                "sweep b.toml {two_crash} --set=faults.1={{kind='pause',nodes='n2',at='90s',for='9s'}} \
+                 --sweep=faults.0.nodes=n0..n1,n0..n3"
+            ),
+            "In some runs, nodes are not running for 20 % of the",
+            "up to",
+        ),
+        (
+            &format!("{sweep} --set=loss=0.2 {two_crash} --set=faults.0.at=100s"),
+            "packet loss",
+            "not running",
+        ),
+    ];
+    check("lower-counts", &rows);
+}
+
+#[test]
+fn notes_state_their_facts_briefly() {
+    let split = "--set=faults=[{kind='partition',groups=['n0..n2','n3..n4'],at='1m',for='20s'}]";
+    let rare = ["{kind='pause',nodes='n0',mtbf='9d',for='9s'}"; 5].join(",");
+    let rows = [
+        (
+            &format!("compare b.toml --topologies=centralized,gossip {split}")[..],
+            "With centralized, the partition in faults.0 has the monitor on the side of",
+            "--all says",
+        ),
+        (
+            &format!("sweep b.toml --set=topology=gossip --sweep=timeout=8s,9s {split}"),
+            "hbsim counts a majority among all other live nodes, even across a split",
+            "",
+        ),
+        (
+            &format!("sweep b.toml --set=topology=gossip --sweep=timeout=30s,40s {split}"),
+            "A wrong opinion is",
+            "across a split",
+        ),
+        (
+            &format!("run b.toml --set=faults=[{rare}]"),
+            "faults.2 and 2 other faults to",
+            "faults.3 ",
+        ),
+        ("run measured-network --all --replications=1", "values = [177 values]", ""),
+    ];
+    check("notes", &rows);
 }

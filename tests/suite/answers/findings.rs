@@ -1,23 +1,16 @@
 //! Answers give the reasons that the runs have recorded, and claim no more than the runs show.
 
-use std::assert_matches;
-
 use hbsim_test_support::generated::{Generated, MANY, for_each_scenario};
 use hbsim_test_support::slice::slice;
 
 use crate::helpers::csv_table::CsvTable;
 use crate::helpers::program::{hbsim_with_input, scratch, utf8};
+use crate::helpers::small_scenario::check;
+use crate::helpers::standard_input::text;
 
 const TEN_NODES: &str = "duration = '2m'\nreplications = 5\ncluster.nodes = 10
     topology = { kind = 'centralized', interval = '1s' }
     detector = { kind = 'timeout', timeout = '5s' }\n";
-
-/// The text of a command in one line. The scenario is on standard input.
-fn text(scenario: &str, command: &str) -> String {
-    let output = hbsim_with_input(scenario, &Vec::from_iter(command.split(' ')));
-    assert_matches!(output.code, Some(0 | 1), "{command}\n{}", output.stderr);
-    Vec::from_iter(output.stdout.split_whitespace()).join(" ")
-}
 
 fn csv(scenario: &str, command: &str) -> CsvTable {
     let arguments = Vec::from_iter(command.split(' ').chain(["--format", "csv"]));
@@ -207,4 +200,85 @@ fn the_picture_of_a_sample_only_has_followed_nodes() {
     let cut_off = std::collections::BTreeSet::from_iter(lanes.filter(|node| *node < 120));
     assert!(declared > 0, "{answer}");
     assert_eq!(declared, cut_off.len(), "{answer}");
+}
+
+#[test]
+fn sentences_agree_with_the_runs() {
+    let rows = [
+        ("compare b.toml --topologies=lease", "monitor store", "monitor none"),
+        (
+            "compare b.toml --topologies=centralized --set=topology=lease \
+             --set=faults=[{kind='crash',nodes='m0',at='20s',for='30s'}]",
+            "false positives",
+            "None takes a live node for dead",
+        ),
+        // A missed crash is a mistake, too.
+        (
+            "compare b.toml --topologies=gossip --replications=2 --set=timeout=9s \
+             --set=faults=[{kind='crash',nodes='m0',at='9s'},{kind='crash',nodes='n0',at='20s'}]",
+            "None takes a live node for dead.",
+            "None makes a mistake",
+        ),
+        (
+            "compare b.toml --topologies=pull --set=warmup=1m \
+             --set=faults=[{kind='crash',nodes='n0',at='10s',for='10s'}]",
+            "A crash was added",
+            "",
+        ),
+        (
+            "compare b.toml kafka-consumer --all --replications=1",
+            "For kafka-consumer: In the real system",
+            "",
+        ),
+        (
+            "run b.toml --set=topology=lease \
+             --set=faults=[{kind='crash',nodes='leader',at='20s',for='10s'}] \
+             --set=faults.1={kind='crash',nodes='m0',at='50s',for='50s'}",
+            "missing for",
+            "per crash",
+        ),
+        (
+            "run b.toml --set=topology=hierarchical --set=globals=3 --set=quorum=2",
+            "if 2 global monitors agree",
+            "",
+        ),
+        ("run b.toml --replications=1 --set=loss=0.3", "14 in 120 s", "in every run"),
+        ("help window", "default 1000 for kind bertier", "chen and bertier"),
+        ("sweep b.toml --sweep=timeout=20s --dry-run", "1 cell in 1 group", "1 groups"),
+        (
+            "sweep b.toml --format=csv --nodes=4 --replications=1 --set=duration=20s \
+             --set=topology=peers --set=observers=all --sweep=quorum=3,1 --sweep=seed=1..201 \
+             --set=faults=[{kind='partition',isolate='n0..n1',at='5s',for='10s'}]",
+            "split_brain_s_per_run",
+            "",
+        ),
+        (
+            "sweep b.toml --set=clients.rate=100000/s --set=loss=0.2 \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --sweep=timeout=2s,3s,4s --sweep=interval=500ms,1s",
+            "packet loss 8.33 103,000",
+            "",
+        ),
+        (
+            "show b.toml --resolved \
+             --set=sweep.cases.a={'cluster.nodes'=20,'cluster.regions'={a=1,b=3}}",
+            "a = 5 b = 15",
+            "",
+        ),
+        (
+            "run 1-packet-loss --set=network.latency={kind='exponential',mean='5ms'}",
+            "because network.latency must not change",
+            "",
+        ),
+        ("tune b.toml --in=quiet --survive=partition=5s", "survives an outage of", ""),
+        ("tune --help", "--chart", "--show"),
+    ];
+    check("sentences", &rows);
+}
+
+#[test]
+fn a_detector_that_never_suspects_gets_an_answer() {
+    let crash = "--set=faults=[{kind='crash',nodes='n1',at='1m'}]";
+    let line = format!("run b.toml {crash} --set=detector=phi --set=threshold=1e30");
+    check("never-suspects", &[(&line, "The runs end before a crash can be detected.", "")]);
 }

@@ -8,6 +8,7 @@ use hbsim::{ScenarioInput, Session};
 use hbsim_test_support::project;
 
 use crate::helpers::program::{hbsim, hbsim_ok, json_of, scratch, utf8};
+use crate::helpers::small_scenario::check;
 
 /// Twelve nodes of which one crashes, on a network that loses one of ten messages.
 const SMALL: &str = "name = 'small'\nabout = 'Is it small?'\nnotice = 'It is.'\nduration = '3m'\n\
@@ -487,4 +488,71 @@ fn the_figure_of_a_run_shows_all_false_positives() {
         assert!(figure.contains("false positives per "), "{options}");
         fs::remove_file(file).expect("it exists");
     }
+}
+
+#[test]
+fn charts_say_what_they_draw() {
+    let rows = [
+        (
+            "run b.toml --report=c.svg --chart=partition --set=transport=tcp --set=timeout=10s \
+             --set=faults=[{kind='partition',isolate='n2',at='50s',for='8s'}]",
+            "m0 declares n2 dead",
+            "None of these",
+        ),
+        (
+            "run b.toml --report=c.svg --chart=partition \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='partition',isolate='n2',at='50s',for='1s'}",
+            "No further node",
+            "declares n1",
+        ),
+        (
+            "run b.toml --report=c.svg --chart=leaders --set=topology=leader \
+             --set=faults=[{kind='clock',nodes='n1',at='5s',drift=1}] \
+             --set=faults.1={kind='pause',nodes='leader',at='60s',for='20s'}",
+            "after n1 is paused",
+            "is degraded",
+        ),
+        (
+            "run b.toml --report=c.svg --chart=leaders --set=topology=leader \
+             --set=heartbeats_by=application \
+             --set=faults=[{kind='hang',nodes='leader',at='60s'}]",
+            "after n1 hangs",
+            "leads for another",
+        ),
+        (
+            "run b.toml --report=c.svg --chart=observers --set=topology=gossip --set=timeout=8s \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='hang',nodes='n2',at='50s'}",
+            "time since the failure",
+            "hang began",
+        ),
+        ("run paused-lease-holder --all --replications=1 --set=sweep={}", "P paused leader", ""),
+        (
+            "sweep b.toml --report=c.svg --chart=heat-map --sweep=duration=5m,10m \
+             --sweep=timeout=2s,3s --set=loss=0.1",
+            ">10m<",
+            "1…",
+        ),
+        (
+            "sweep paused-lease-holder --report=c.svg --replications=1 \
+             --sweep=faults.0.for=20s,30s,40s --sweep=clients.fencing_tokens=true,false",
+            "Conflicting writes per run",
+            "",
+        ),
+        (
+            "sweep paused-lease-holder --report=c.svg --replications=1 \
+             --sweep=faults.0.for=20s,30s,40s --set=clients.fencing_tokens=false",
+            "Time with two leaders",
+            "",
+        ),
+        (
+            "run b.toml --report=c.svg --chart=timeline --set=startup=10s \
+             --set=heartbeats_by=application \
+             --set=faults=[{kind='crash',nodes='n1',at='20s',for='0.1s'}]",
+            "away or starting",
+            "away as planned",
+        ),
+    ];
+    check("charts", &rows);
 }

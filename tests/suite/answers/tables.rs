@@ -2,6 +2,7 @@
 
 use crate::helpers::csv_table::CsvTable;
 use crate::helpers::program::{command, hbsim_ok, run, scratch, utf8};
+use crate::helpers::small_scenario::{check, folder_with_scenario};
 
 const TOPOLOGIES: &str =
     "sweep game --replications 3 --sweep topology=centralized,gossip --sweep timeout=2s,20s";
@@ -232,5 +233,58 @@ fn no_false_positives_never_stands_alone_beside_wrong_opinions() {
     ] {
         let answer = words(&text(line)).join(" ");
         assert!(sentences.iter().all(|sentence| answer.contains(sentence)), "{answer}");
+    }
+}
+
+#[test]
+fn the_ends_of_an_interval_and_the_notes_of_a_long_table_are_complete() {
+    let rows = [
+        (
+            "run b.toml --set=faults=[{kind='crash',nodes='n1',at='20s'}] --format=csv --all-columns",
+            "detection_s_p99_low,detection_s_p99_high",
+            "",
+        ),
+        // Every node is silent for 3 s at the start.
+        (
+            "sweep b.toml --set=latency=4s --set=duration=20s --replications=1 --sweep=seed=1..210",
+            ". False positives before the first heartbeat",
+            "In 200 settings",
+        ),
+        (
+            "tune haproxy --nodes=2 --set=downinter=500ms",
+            "downinter is not simulated",
+            "Your settings are the defaults",
+        ),
+        ("tune mqtt --nodes=2 --set=detector.timeout=120s", "With your settings", "the defaults"),
+    ];
+    check("complete", &rows);
+}
+
+#[test]
+fn a_long_list_is_shortened_for_people_but_not_in_the_csv() {
+    let list_in = |unit: &str| {
+        let values = Vec::from_iter((1..=100).map(|number| format!("'{number}{unit}'")));
+        format!("[{}]", values.join(","))
+    };
+    let [slow, fast] = ["ms", "us"].map(list_in);
+    let set = format!("--set=latency={{kind='empirical',values={fast}}}");
+    let sweep = format!("sweep b.toml {set} --sweep=latency.values={slow}");
+    let rows: [(&str, _, _); _] = [
+        (&format!("run b.toml {set}"), "latency={kind='empirical',values=[100 values]}", "77us"),
+        (&format!("run b.toml {set} --all"), "values = [100 values]", "77us"),
+        (&format!("{sweep},{fast}"), "[100 values] #2", "77ms"),
+        (&format!("{sweep},['1ms']"), "[100 values]", "#1"),
+        (&format!("sweep b.toml {set} --sweep=latency.values=[{slow}]"), "[100 values].", "77ms"),
+        (&format!("{sweep},{fast} --dry-run"), "[100 values]", "77ms"),
+        (&format!("{sweep},{fast} --format=csv"), "77ms", "100 values"),
+    ];
+    check("long-list", &rows);
+
+    // A warning and an error that name a cell.
+    let folder = folder_with_scenario("long-list");
+    for options in ["--sweep=timeout=500ms,5s --dry-run", "--sweep=loss=0,2"] {
+        let line = format!("{sweep},{fast} {options}");
+        let output = run(command(&Vec::from_iter(line.split(' '))).current_dir(&folder));
+        assert!(output.stderr.contains("[100 values]"), "{options}: {}", output.stderr);
     }
 }

@@ -7,6 +7,7 @@ use hbsim_test_support::snapshots::{difference, must_all_agree};
 
 use crate::helpers::csv_table::CsvTable;
 use crate::helpers::program::{hbsim, hbsim_ok, hbsim_with_input, scratch, utf8};
+use crate::helpers::small_scenario::{SCENARIO, folder_with_scenario, hbsim_in};
 
 #[test]
 fn a_row_equals_the_result_of_run_with_the_same_changes() {
@@ -93,4 +94,27 @@ fn a_results_folder_can_be_compared_without_simulating_again() {
     };
     assert_rejected(&["--seed", "2"], "cannot change the results");
     hbsim_ok(&["compare", utf8(&out.join("scenario.toml")), scenario, "--quiet"]);
+}
+
+#[test]
+fn a_comparison_gives_the_notes_on_the_conditions_of_each_scenario() {
+    let folder = folder_with_scenario("notes");
+    let conditions = "conditions = { name = 'office', notes = ['Measured on a holiday.'] }";
+    fs::write(folder.join("office.toml"), format!("{SCENARIO}{conditions}"))
+        .expect("it can be written");
+    let answer = hbsim_in(&folder, "compare b.toml office.toml --replications=1").stdout;
+    assert!(answer.contains("For office: Measured on a holiday."), "{answer}");
+}
+
+#[test]
+fn a_comparison_does_not_count_the_crash_of_a_node_that_is_marked_down_as_missed() {
+    let folder = folder_with_scenario("already-down");
+    let with_probation = format!("{SCENARIO}verdict.probation = '30s'");
+    fs::write(folder.join("p.toml"), with_probation).expect("it can be written");
+    let crashes = "--set=faults=[{kind='crash',nodes='n1',at='1s',every='10s',for='6s'}]";
+    let answer = hbsim_in(&folder, &format!("compare b.toml p.toml {crashes}")).stdout;
+    // The only share of the crashes that the answer gives is that of its caveat.
+    let (_, reason) = answer.split_once("% of the crashes").expect(&answer);
+    assert!(reason.starts_with(", because\ntheir nodes are already marked down."), "{answer}");
+    assert!(!reason.contains("% of the crashes"), "{answer}");
 }

@@ -3,6 +3,7 @@
 use std::process::Stdio;
 
 use crate::helpers::program::{command, wait};
+use crate::helpers::small_scenario::{folder_with_scenario, hbsim_in};
 
 /// Commands that print to standard output.
 const PRINTING: [&[&str]; 12] = [
@@ -56,5 +57,15 @@ fn a_full_disk_gives_code_3() {
         assert_eq!(output.code, Some(3), "{arguments:?}");
         let message = "error: cannot write to standard output: ";
         assert!(output.stderr.starts_with(message), "{arguments:?}: {}", output.stderr);
+    }
+}
+
+#[test]
+fn a_missed_goal_fails_a_run_of_several_scenarios_but_no_comparison() {
+    let folder = folder_with_scenario("exit-code");
+    for (verb, limit, code) in [("run", 1, 1), ("run", 100, 0), ("compare", 1, 0)] {
+        let goal = format!("--set=expect=[{{metric='messages_per_s',below={limit}}}]");
+        let line = format!("{verb} b.toml b.toml {goal}");
+        assert_eq!(hbsim_in(&folder, &line).code, Some(code), "{line}");
     }
 }

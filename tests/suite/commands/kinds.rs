@@ -4,6 +4,7 @@ use hbsim::{Request, ScenarioInput, Session, built_in};
 
 use crate::helpers::csv_table::CsvTable;
 use crate::helpers::program::{ProgramOutput, hbsim_with_input};
+use crate::helpers::small_scenario::{folder_with_scenario, hbsim_in};
 
 const USUAL: &str = "centralized,pull,gossip,hierarchical,swim";
 
@@ -121,4 +122,12 @@ fn every_built_in_scenario_can_have_each_usual_topology_unless_it_names_a_missin
         }
     }
     assert!(failures.is_empty(), "{failures}");
+}
+
+#[test]
+fn a_dropped_key_is_not_blamed_on_the_topology_if_the_detector_is_new_too() {
+    let folder = folder_with_scenario("dropped-key");
+    let warnings =
+        hbsim_in(&folder, "check b.toml --set=topology=gossip --set=detector=phi").stderr;
+    assert!(warnings.contains("for gossip with phi: dropped detector.timeout"), "{warnings}");
 }

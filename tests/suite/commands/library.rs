@@ -5,23 +5,15 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
-use hbsim::{Error, ErrorKind, Report, ScenarioInput, Session, Summary};
+use hbsim::{Error, ErrorKind, Report, ScenarioInput, Session};
 use serde_json::{Value, json};
 
 use crate::helpers::program::{hbsim, hbsim_with_input, run};
+use crate::helpers::results::summary_with;
 
 const SMALL: &str = "duration = '5m'\nreplications = 10\ncluster.nodes = 20\nnetwork.loss = 0.1\n\
     topology.kind = 'centralized'\ndetector = { kind = 'timeout', timeout = '3500ms' }\n\
     faults = [{ kind = 'crash', nodes = 'n0', at = { between = ['1m', '2m'] } }]\n";
-
-/// Simulates a scenario after changes such as `seed=2`.
-pub(crate) fn summary_with(mut scenario: ScenarioInput, changes: &[impl AsRef<str>]) -> Summary {
-    for change in changes {
-        let (key, value) = change.as_ref().split_once('=').expect("a key and a value");
-        scenario = scenario.set(key, value);
-    }
-    Session::new().simulate(&scenario).expect("it is small")
-}
 
 fn input(text: &str) -> Value {
     json!({ "name": "standard input", "text": text })

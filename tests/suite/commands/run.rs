@@ -6,6 +6,7 @@ use hbsim_test_support::project;
 
 use crate::helpers::csv_table::CsvTable;
 use crate::helpers::program::{command, hbsim, hbsim_ok, hbsim_with_input, run, scratch, utf8};
+use crate::helpers::small_scenario::{folder_with_scenario, hbsim_in};
 
 /// Runs `first` with two runs, which must succeed.
 fn run_first(options: &[&str]) -> crate::helpers::program::ProgramOutput {
@@ -182,4 +183,13 @@ fn a_scenario_is_a_file_a_built_in_name_or_standard_input() {
     ])
     .stdout;
     assert!(report.contains("\nmine,"), "the file name is the default name: {report}");
+}
+
+#[test]
+fn a_built_in_scenario_wins_over_results_of_the_same_name() {
+    let folder = folder_with_scenario("same-name");
+    let answer = || hbsim_in(&folder, "run game b.toml --replications=1 --format=csv").stdout;
+    let before = answer();
+    hbsim_in(&folder, "run b.toml --out=game");
+    assert_eq!(answer(), before);
 }

@@ -9,6 +9,7 @@ use hbsim_test_support::snapshots::{difference, must_all_agree};
 
 use crate::helpers::csv_table::CsvTable;
 use crate::helpers::program::{hbsim, hbsim_ok, scratch, utf8};
+use crate::helpers::small_scenario::check;
 
 #[test]
 fn explanations_are_as_stored_in_tests_why() {
@@ -251,4 +252,121 @@ fn an_explanation_allows_for_a_second_circumstance() {
         let text = hbsim_ok(&Vec::from_iter(command.split(' '))).stdout.replace('\n', " ");
         assert!(text.contains(words), "{text}");
     }
+}
+
+#[test]
+fn why_blames_what_has_delayed_or_prevented_a_detection() {
+    let rows = [
+        (
+            "why b.toml --crash=1 --set=confirm_after=2s \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='pause',nodes='m0',at='23.5s',for='30s'}",
+            "30 s while m0 was paused",
+            "shorter confirm_after",
+        ),
+        (
+            "why b.toml --crash=1 --set=confirm_after=9s \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}]",
+            "shorter confirm_after",
+            "",
+        ),
+        (
+            "why b.toml --crash=1 \
+             --set=faults=[{kind='hang',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='crash',nodes='n1',at='80s'}",
+            "then 3 s until the timeout expired",
+            "longest part was the timeout",
+        ),
+        (
+            "why b.toml --crash=2 \
+             --set=faults=[{kind='crash',nodes='n1',at='20s',for='6s'}] \
+             --set=faults.1={kind='crash',nodes='n1',at='28s'}",
+            "received from n1 was 1 s",
+            "",
+        ),
+        (
+            "why b.toml --crash=1 --nodes=12 --set=topology=gossip --set=timeout=5s \
+             --set=faults=[{kind='crash',nodes='n1',at='20s',for='10s'}]",
+            "longest part was the timeout",
+            "longest gap",
+        ),
+        (
+            "why b.toml --crash=1 --set=timeout=30s \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='crash',nodes='m0',at='5s',for='20s'} \
+             --set=faults.2={kind='crash',nodes='m0',at='40s'}",
+            "m0 crashed at 40.000 s",
+            "",
+        ),
+        (
+            "why b.toml --crash=1 --set=monitors=2 --set=quorum=2 \
+             --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
+             --set=faults.1={kind='crash',nodes='m1',at='21s',for='4s'} \
+             --set=faults.2={kind='crash',nodes='m0',at='24s'}",
+            "m0 has been down since 24.000 s",
+            "m1 has been down",
+        ),
+    ];
+    check("why-crash", &rows);
+}
+
+#[test]
+fn why_names_the_faults_and_the_observer_behind_a_wrong_opinion() {
+    let rows = [
+        (
+            "why b.toml --wrong-opinion=1 --nodes=1 \
+             --set=faults=[{kind='pause',nodes='n0',at='29s',for='0.01s'}] \
+             --set=faults.1={kind='pause',nodes='m0',at='31s',for='10s'}",
+            "n0 worked normally",
+            "",
+        ),
+        // Neither pause alone is long enough.
+        (
+            "why b.toml --wrong-opinion=1 --nodes=1 --set=timeout=4.5s \
+             --set=faults=[{kind='pause',nodes='n0',at='29s',for='2.9s'}] \
+             --set=faults.1={kind='pause',nodes='m0',at='31.8s',for='1.8s'}",
+            "m0 itself was paused for 1.8 s",
+            "",
+        ),
+        (
+            "why b.toml --wrong-opinion=1 --set=heartbeats_by=application \
+             --set=faults=[{kind='pause',nodes='n1',at='20s',for='10s'}] \
+             --set=faults.1={kind='pause',nodes='n1',at='22s',for='1s',scope='application'}",
+            "it was paused for 10 s",
+            "stalled",
+        ),
+        (
+            "why b.toml --wrong-opinion=1 \
+             --set=faults=[{kind='partition',isolate='n1',at='20s',for='2s'}] \
+             --set=faults.1={kind='partition',isolate='n1',at='22s',for='20s'}",
+            "Several partitions blocked 3 heartbeats",
+            "",
+        ),
+        (
+            "why b.toml --wrong-opinion=1 \
+             --set=faults=[{kind='partition',isolate='n1',at='20s',for='20s'}] \
+             --set=faults.1={kind='hang',nodes='n1',at='30s'}",
+            "Then n1 began to hang",
+            "",
+        ),
+        (
+            "why b.toml --wrong-opinion=1 \
+             --set=faults=[{kind='partition',isolate='n1',at='20s',for='20s'}] \
+             --set=faults.1={kind='leave',nodes='n1',at='30s'}",
+            "Then n1 left as planned",
+            "",
+        ),
+        (
+            "why b.toml --wrong-opinion=1 --nodes=16 --set=topology=swim \
+             --set=faults=[{kind='pause',nodes='n1',at='20s',for='40s'}]",
+            "first wrong opinion was that of n11",
+            "",
+        ),
+        (
+            "why etcd-raft --set=election-timeout=50000",
+            "had not been heard since it came back",
+            "only just",
+        ),
+    ];
+    check("why-opinion", &rows);
 }

@@ -1,7 +1,7 @@
 //! A failover of Redis Sentinel needs a majority, and the answer says so.
 
 use crate::helpers::program::hbsim;
-use crate::simulation::slow_nodes::metric;
+use crate::helpers::results::metric;
 
 #[test]
 fn a_failover_of_sentinel_needs_a_majority_of_all_sentinels() {

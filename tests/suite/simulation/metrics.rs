@@ -3,8 +3,10 @@
 
 use hbsim::{Metric, ScenarioInput, Summary};
 
-use crate::commands::library::summary_with;
-use crate::helpers::program::{hbsim_ok, hbsim_with_input};
+use crate::helpers::csv_table::CsvTable;
+use crate::helpers::program::{hbsim_ok, hbsim_with_input, scratch, utf8};
+use crate::helpers::results::summary_with;
+use crate::helpers::standard_input::text_of_success;
 
 /// Heartbeats are sent at whole seconds and take 1 ms.
 const SCENARIO: &str = "duration = '10m'
@@ -230,5 +232,46 @@ fn with_a_quorum_only_its_verdicts_are_false_positives() {
 fn presets_use_all_other_nodes_as_observers_in_a_small_cluster() {
     for (preset, nodes) in [("akka-cluster", "5"), ("ceph-osd", "3"), ("orleans", "10")] {
         hbsim_ok(&["run", preset, "--nodes", nodes, "--replications", "2"]);
+    }
+}
+
+/// Probation once seemed to cut the detection time from 5 s to 187 ms.
+#[test]
+fn a_crash_of_a_node_that_is_marked_down_has_no_detection_time() {
+    let flapping = "replications = 10\ncluster.nodes = 10
+        topology = { kind = 'centralized', interval = '2s' }
+        detector = { kind = 'timeout', timeout = '6s' }
+        faults = [{ kind = 'crash', nodes = 'n0', at = '1m', every = '20s', for = '10s' }]";
+    let folder = scratch("already-dead");
+    let sweep = ["sweep", "-", "--sweep", "probation=0s,30s", "--all-columns", "--detections"];
+    let table = text_of_success(flapping, &[&sweep[..], &["--out", utf8(&folder)]].concat());
+    assert!(table.contains("already"), "{table}");
+
+    let summary = CsvTable::read(&folder, "summary.csv");
+    assert_eq!(summary.column("already_dead"), ["0", "260"]);
+    assert_eq!(summary.column("detected"), ["270", "10"]);
+    for metric in ["detection_s_mean", "detected_s_mean", "detection_s_p50", "detection_all_s_mean"]
+    {
+        let mut times = summary.rows().map(|row| row.number(metric).expect("a time"));
+        assert!(times.all(|time| (4.0..6.1).contains(&time)), "{metric}");
+    }
+
+    // Other definitions can be calculated from this file.
+    let crashes = CsvTable::read(&folder, "detections.csv");
+    let left_out = crashes.rows().filter(|crash| crash.text("outcome") == "already-dead");
+    assert_eq!(Vec::from_iter(left_out.map(|crash| crash.number("detection_s"))), [Some(0.0); 260]);
+
+    let answer = text_of_success(flapping, &["run", "-", "--set", "probation=30s", "--all"]);
+    assert!(answer.contains("leaves out 260 of 270 crashes"), "{answer}");
+    assert!(!answer.contains("DISAGREES"), "{answer}");
+
+    for (command, words) in [
+        ("why - --crash 2", "It was already marked down."),
+        ("compare - --topologies pull", "mean detection time 5.2"),
+        ("run - --set warmup=2m", "none, because no node that crashed was still trusted"),
+    ] {
+        let arguments = Vec::from_iter(command.split(' ').chain(["--set", "probation=30s"]));
+        let answer = text_of_success(flapping, &arguments);
+        assert!(answer.contains(words), "{command}: {answer}");
     }
 }

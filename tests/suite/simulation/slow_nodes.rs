@@ -2,18 +2,12 @@
 
 use serde_json::Value;
 
-use crate::helpers::csv_table::CsvTable;
 use crate::helpers::program::{hbsim, hbsim_ok};
+use crate::helpers::results::metric;
 
 /// The output of a command whose arguments have no spaces.
 fn output(command: &str) -> String {
     hbsim_ok(&Vec::from_iter(command.split_whitespace())).stdout
-}
-
-/// A metric of one run.
-pub(crate) fn metric(name: &str, scenario: &str) -> f64 {
-    let csv = output(&format!("run {scenario} --replications 1 --format csv --all-columns"));
-    CsvTable::parse(&csv).first().number(name).expect(name)
 }
 
 fn delay(round_trip_s: f64) -> String {

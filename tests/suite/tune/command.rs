@@ -1,4 +1,4 @@
-//! `hbsim tune`
+//! The options of `hbsim tune`, and the parts of its answer.
 
 use std::assert_matches;
 use std::fs;

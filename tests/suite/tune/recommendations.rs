@@ -5,8 +5,8 @@ use hbsim_base::statistics::Bounds;
 use hbsim_test_support::slice::slice;
 use serde_json::Value;
 
-use crate::commands::library::summary_with;
 use crate::helpers::program::hbsim;
+use crate::helpers::results::summary_with;
 
 #[derive(Clone, Copy)]
 struct Question {

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 
 use super::{file, read_rows};
-use crate::simulation::slow_nodes::metric;
+use crate::helpers::results::metric;
 
 /// How often the sessions with one timeout expired in one process.
 #[derive(Deserialize)]

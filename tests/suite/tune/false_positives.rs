@@ -1,105 +1,11 @@
-//! Every number of false positives is a count. Most of these scenarios once got an estimate that a
-//! plain run contradicted.
+//! The false positives that `tune` reports are counted, as in a plain run.
 
-use std::assert_matches;
 use std::fs;
 
 use serde_json::Value;
 
 use crate::helpers::program::{hbsim_with_input, scratch, utf8};
-
-const MONITOR: &str = "topology = { kind = 'centralized', interval = '1s' }
-    detector = { kind = 'timeout', timeout = '3s' }";
-
-/// The text of a command in one line. The scenario is on standard input.
-fn text(scenario: &str, command: &str) -> String {
-    let output = hbsim_with_input(scenario, &Vec::from_iter(command.split(' ')));
-    assert_matches!(output.code, Some(0 | 1), "{command}\n{}", output.stderr);
-    Vec::from_iter(output.stdout.split_whitespace()).join(" ")
-}
-
-fn json(scenario: &str, command: &str) -> Value {
-    serde_json::from_str(&text(scenario, &format!("{command} --format json"))).expect("JSON")
-}
-
-fn number(value: &Value) -> f64 {
-    value.as_f64().expect("a number")
-}
-
-/// The longer timeout once seemed to have a thousand times as many false positives.
-#[test]
-fn a_sweep_in_conditions_shows_what_its_runs_have_counted() {
-    let world = "bfd --in wan --nodes 10 --set faults=[] --set latency=40ms --set duration=5d \
-                 --replications 2";
-    let rows = json("", &format!("sweep {world} --sweep detect-multiplier=3,10"));
-
-    let [short, long] = [0, 1].map(|row| number(&rows[row]["false_positives"]));
-    assert!(0.0 < long && long < short, "{rows}");
-    // The preset does not measure the first 5 s of a run.
-    let days = 2.0 * (5.0 - 5.0 / 86_400.0);
-    for (row, count) in [(0, short), (1, long)] {
-        let per_day = number(&rows[row]["false_positives_per_day"]);
-        assert!((per_day * days / count - 1.0).abs() < 1e-8, "{rows}");
-    }
-}
-
-#[test]
-fn the_suggested_duration_is_long_enough_for_the_fault() {
-    for (fault, name, duration) in [
-        ("kind = 'pause', nodes = 'each', mtbf = '10m', for = '9s'", "", ""),
-        ("kind = 'pause', nodes = 'n0', at = '1m', for = '9s'", "", ""),
-        ("kind = 'pause', nodes = 'n0', every = '4m', for = '9s'", "", ""),
-        ("kind = 'pause', nodes = 'each', mtbf = '1d', for = '9s'", "the pause", "2h"),
-        ("kind = 'pause', nodes = 'm0', mtbf = '1d', for = '9s'", "the pause", "8h"),
-        ("kind = 'partition', isolate = 'switch', mtbf = '1d', for = '9s'", "the partition", "8h"),
-        ("kind = 'partition', isolate = 'n0..n2', mtbf = '1d', for = '9s'", "the partition", "8h"),
-        (
-            "kind = 'partition', groups = ['n0', 'm0'], mtbf = '1d', for = '9s'",
-            "the partition",
-            "8h",
-        ),
-        ("kind = 'partition', isolate = 'each', mtbf = '1d'", "the partition", "2h"),
-        ("kind = 'crash', nodes = 'each', mtbf = '1d'", "the crash", "2h"),
-        ("kind = 'crash', nodes = 'each', mtbf = '1d', for = '9s'", "the crash", "2h"),
-        // Every run has this pause, but far more often than once a day.
-        ("kind = 'pause', nodes = 'n0', at = '1m', every = '1d', for = '9s'", "the pause", "3d"),
-        (
-            "kind = 'replay', nodes = 'each', period = '1d', events = [{ kind = 'pause', at = \
-             '1h', for = '9s' }]",
-            "each event of the replay",
-            "2h",
-        ),
-    ] {
-        let scenario =
-            format!("cluster.nodes = 4\nreplications = 10\n{MONITOR}\nfaults = [{{ {fault} }}]");
-        let answer = text(&scenario, "run -");
-        if name.is_empty() {
-            assert!(!answer.contains("too short"), "{fault}: {answer}");
-            continue;
-        }
-
-        let sentence = format!(
-            "too short for {name} in faults.0 to occur a few times; with as many runs, that needs duration={duration}."
-        );
-        assert!(answer.contains(&sentence), "{fault}: {answer}");
-        let longer = text(&scenario, &format!("run - --set duration={duration}"));
-        assert!(!longer.contains("too short"), "{fault}: {longer}");
-    }
-}
-
-/// No false positive in 1.4 node-days still allows two in a node-day.
-#[test]
-fn a_goal_for_a_rate_is_only_met_once_the_count_is_long_enough() {
-    let scenario = format!(
-        "conditions = 'rack'\ncluster.nodes = 20\nreplications = 10\n{MONITOR}\n\
-         expect = [{{ metric = 'false_positives_per_node_day', below = 0.5 }}]"
-    );
-    for (duration, code) in [("10m", 1), ("3h", 0)] {
-        let duration = format!("duration={duration}");
-        let output = hbsim_with_input(&scenario, &["run", "-", "--set", &duration]);
-        assert_eq!(output.code, Some(code), "{}{}", output.stdout, output.stderr);
-    }
-}
+use crate::helpers::standard_input::{MONITOR, json, number, text};
 
 /// Half of the heartbeats are a little later than the one before.
 #[test]
