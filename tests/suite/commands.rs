@@ -17,7 +17,7 @@ mod resolved_scenario;
 mod run;
 mod short_names;
 mod sweep;
-mod sweep_rows;
+mod sweep_combinations;
 mod topologies;
 mod trace;
 mod why;

@@ -3,6 +3,6 @@
 mod exercises;
 mod golden;
 mod lessons;
-mod notes;
+mod notice_and_try;
 mod outages;
 mod studies;

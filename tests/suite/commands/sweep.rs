@@ -1,6 +1,6 @@
 //! `hbsim sweep`: the many scenarios of a `[sweep]`, and the values that the command chooses itself.
 //!
-//! `sweep_rows.rs` tests rows that cannot be run, and `answers/csv_columns.rs` the CSV.
+//! `sweep_combinations.rs` tests those that cannot be run, and `answers/csv_columns.rs` the CSV.
 
 use std::collections::BTreeSet;
 use std::fs;
