@@ -1,11 +1,13 @@
 //! The real system that a preset stands for, such as Kafka: the names of its settings, what its
 //! preset leaves out, and what trials with it have shown.
 //!
-//! Whatever hbsim knows about a product belongs here, so you can skip this folder if you only want
-//! the simulator. A setting becomes keys of the scenario in `parameters/resolving.rs`.
+//! The facts about each product are in its preset, in `scenarios/systems/`. The code that reads and
+//! uses them belongs here, so you can skip this folder if you only want the simulator.
 //!
-//! A key that is changed or removed takes no other key along, so the scenario may no longer be one
-//! that any settings give. Three rules keep a result from bearing their names then:
+//! A *setting*, or *parameter*, has the product's name, such as MQTT's `keepalive`. It sets *keys* of
+//! the scenario, here the interval and the timeout, and `parameters/resolving.rs` does that. If a
+//! user changes or removes only one of these keys, there may be no `keepalive` that gives both.
+//! Three rules keep such a result from bearing the name of the setting:
 //!
 //! 1. [`parameters::resolve`] refuses options that give both a setting and a key that it sets.
 //! 2. [`complete`] warns if the scenario differs from what its settings would give.
