@@ -98,7 +98,7 @@ fn a_results_folder_can_be_compared_without_simulating_again() {
 
 #[test]
 fn a_comparison_gives_the_notes_on_the_conditions_of_each_scenario() {
-    let folder = folder_with_scenario("notes");
+    let folder = folder_with_scenario("notes-on-conditions");
     let conditions = "conditions = { name = 'office', notes = ['Measured on a holiday.'] }";
     fs::write(folder.join("office.toml"), format!("{SCENARIO}{conditions}"))
         .expect("it can be written");
