@@ -226,7 +226,7 @@ fn as_option_and_copy(
     scenarios
 }
 
-/// The settings of [`Scenario::lines_to_paste`], as arguments of `--set`.
+/// The settings of `RealSystem::lines_to_paste`, as arguments of `--set`.
 fn named_settings(scenario: &Scenario) -> String {
     let mut settings = Vec::new();
     for parameter in &scenario.real_system.parameters {
