@@ -1,5 +1,5 @@
-//! What each command and option does, on the command line and in the library. `tune` has a folder of
-//! its own.
+//! What each command and option does, on the command line and in the library. `tune` has a folder
+//! of its own.
 
 mod cluster_size;
 mod compare;

@@ -1,4 +1,5 @@
-//! The project's own rules: its layers, its platforms, its schema, and its recipes for contributors.
+//! The project's own rules: its layers, its platforms, its schema, and its recipes for
+//! contributors.
 
 #[cfg(unix)]
 mod contributing;

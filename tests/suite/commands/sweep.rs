@@ -1,4 +1,5 @@
-//! `hbsim sweep`: the many scenarios of a `[sweep]`, and the values that the command chooses itself.
+//! `hbsim sweep`: the many scenarios of a `[sweep]`, and the values that the command chooses
+//! itself.
 //!
 //! `sweep_combinations.rs` tests those that cannot be run, and `answers/csv_columns.rs` the CSV.
 

@@ -4,9 +4,10 @@
 //! example, a monitor pauses about once an hour, usually for a second, but rarely for a minute.
 //! One long pause gets every node declared dead, yet ten runs may contain none.
 //!
-//! The 95 % confidence intervals must allow for that. So `scenario/derived/bursts.rs` in the crate `sim` calls
-//! [`Incidents::of`] for each fault, asks which share of the incidents is long enough to do harm,
-//! and estimates how many false positives one of them can cause. The event loop does not use this.
+//! The 95 % confidence intervals must allow for that. So `scenario/derived/bursts.rs` in the crate
+//! `sim` calls [`Incidents::of`] for each fault, asks which share of the incidents is long enough
+//! to do harm, and estimates how many false positives one of them can cause. The event loop does
+//! not use this.
 
 use std::ops::Range;
 

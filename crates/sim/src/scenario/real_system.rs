@@ -4,9 +4,9 @@
 //! The facts about each product are in its preset, in `scenarios/systems/`. The code that reads and
 //! uses them belongs here, so you can skip this folder if you only want the simulator.
 //!
-//! A *setting*, or *parameter*, has the product's name, such as MQTT's `keepalive`. It sets *keys* of
-//! the scenario, here the interval and the timeout, and `parameters/resolving.rs` does that. If a
-//! user changes or removes only one of these keys, there may be no `keepalive` that gives both.
+//! A *setting*, or *parameter*, has the product's name, such as MQTT's `keepalive`. It sets *keys*
+//! of the scenario, here the interval and the timeout, and `parameters/resolving.rs` does that. If
+//! a user changes or removes only one of these keys, there may be no `keepalive` that gives both.
 //! Three rules keep such a result from bearing the name of the setting:
 //!
 //! 1. [`parameters::resolve`] refuses options that give both a setting and a key that it sets.
@@ -99,8 +99,8 @@ impl RealSystem {
     }
 }
 
-/// Adds what only a whole, valid scenario can tell about its real system. `original` is the document
-/// that the user wrote, and `resolved` has keys in place of its settings.
+/// Adds what only a whole, valid scenario can tell about its real system. `original` is the
+/// document that the user wrote, and `resolved` has keys in place of its settings.
 pub(super) fn complete(scenario: &mut Scenario, original: &Document, resolved: &Document) {
     let contradiction = parameters::contradiction(scenario, resolved);
     let direct_key = parameters::direct_key(scenario, original);

@@ -15,8 +15,8 @@ impl Scenario {
             && self.topology_properties().process.host_message.is_none()
     }
 
-    /// Whether each heartbeat has its own connection, which no stated timeout closes before the next
-    /// heartbeat does.
+    /// Whether each heartbeat has its own connection, which no stated timeout closes before the
+    /// next heartbeat does.
     pub fn next_request_ends_wait(&self) -> bool {
         self.network.connections().is_per_request
             && !matches!(self.topology, TopologyConfig::Lease(_))

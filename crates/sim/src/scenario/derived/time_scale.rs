@@ -98,13 +98,13 @@ impl Scenario {
             if !self.detector.counts_late_replies() {
                 heartbeats -= probe_timeout.seconds() / interval;
             }
-            // The detector assumes one interval for each probe. Use the real gaps instead: the first
-            // missed probe follows a success, and each further one follows a failure.
+            // The detector assumes one interval for each probe. Use the real gaps instead: the
+            // first missed probe follows a success, and each further one follows a failure.
             timeout += gap + (probes - 1.0) * gap_after_failure - probes * interval;
         }
 
-        // To be trusted again, a node may have to wait for the pause guard, its probation and a number
-        // of successful heartbeats.
+        // To be trusted again, a node may have to wait for the pause guard, its probation and a
+        // number of successful heartbeats.
         let hold = policy.local_pause_guard.map_or(0.0, |guard| guard.hold.seconds());
         let recovery = hold + policy.probation.seconds() + f64::from(policy.successes) * gap;
 

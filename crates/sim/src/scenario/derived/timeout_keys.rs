@@ -90,9 +90,9 @@ impl Scenario {
         key == "detector.timeout" || self.keys_of_timeout(key, Span::SECOND, None).is_some()
     }
 
-    /// The time limits that a search can vary besides the timeout of the detector, each with its key.
-    /// [`Scenario::start_limit`] is listed as `verdict.initial_delay`, even if it comes from startup
-    /// probes.
+    /// The time limits that a search can vary besides the timeout of the detector, each with its
+    /// key. [`Scenario::start_limit`] is listed as `verdict.initial_delay`, even if it comes from
+    /// startup probes.
     pub fn other_deadlines(&self) -> impl Iterator<Item = (&'static str, Span)> {
         use OtherTimeout::{Probe, Reconnection, Renewal, Stall};
         self.other_timeouts()

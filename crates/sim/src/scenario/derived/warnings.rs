@@ -91,7 +91,8 @@ impl Scenario {
         let tables_per_interval = self.topology_model().cost.tables;
         if tables_per_interval > 0.0 {
             if self.detector.kind.implementation().learns() {
-                return false; // `silence` assumes steady heartbeats, but those of gossip are irregular.
+                // `silence` assumes steady heartbeats, but those of gossip are irregular.
+                return false;
             }
             let rounds =
                 libm::log(self.cluster().members.into()) / libm::log(1.0 + tables_per_interval);

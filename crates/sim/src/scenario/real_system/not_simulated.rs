@@ -143,7 +143,8 @@ impl RealSystem {
                 Affected::Nothing => continue,
             };
 
-            // Behaviour that is left out always matters, but a setting only if the user has given it.
+            // Behaviour that is left out always matters, but a setting only if the user has given
+            // it.
             let is_behaviour = entry.names.is_empty();
             if is_relevant && is_behaviour {
                 omissions.push(Omission {

@@ -374,8 +374,8 @@ pub(super) fn drop_overruled_formulas(parameters: &mut [Parameter], original: &D
 /// A warning if the values of the parameters would not give the keys of the scenario. That happens
 /// if a key was changed alone: an interval of 5 s beside MQTT's timeout of 90 s is no keepalive of
 /// 5 s, because that also shortens the timeout. Such a change can be on purpose, as for a client
-/// that publishes every 5 s, so the warning does not call it a mistake. A missing key counts like one
-/// with another value.
+/// that publishes every 5 s, so the warning does not call it a mistake. A missing key counts like
+/// one with another value.
 pub(super) fn contradiction(scenario: &Scenario, resolved: &Document) -> Option<String> {
     let parameters = &scenario.real_system.parameters;
     if let Some(lost) = parameters.iter().find(|parameter| parameter.value.is_none()) {
