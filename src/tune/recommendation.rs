@@ -204,7 +204,7 @@ impl<S: Steps> Trying<'_, '_, S> {
         self.reviewer.review_if_any(step.map(|step| &self.steps[step]))
     }
 
-    /// The step that meets each goal alone, or else the end of the series on its side.
+    /// Reviews the step that meets each goal alone, or else the end of the series on its side.
     fn nearest(mut self) -> Result<Conclusion, Error> {
         let goals = self.reviewer.goals;
         let mut quick = None;
@@ -224,6 +224,15 @@ impl<S: Steps> Trying<'_, '_, S> {
             let step = choice::quickest_that_survives(&mut self, Margin::None)?;
             let setting = step.map(|step| &self.steps[step]).or(self.steps.last());
             tolerant = self.reviewer.review_if_any(setting)?;
+        }
+
+        // A few trials may have rejected a step by chance. Its full review overrules them.
+        for review in [&quick, &tolerant] {
+            if let Some(review) = review
+                && review.is_advisable(goals)
+            {
+                return Ok(Conclusion::Change(review.clone()));
+            }
         }
         Ok(Conclusion::OutOfReach { quick, tolerant })
     }

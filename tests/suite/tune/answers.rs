@@ -313,3 +313,11 @@ fn pasted_lines_can_be_given_back() {
     assert_answer("", &format!("{tune}=3500ms"), 0, "Your settings meet the goal");
     assert_answer("", &format!("{tune}=9s"), 1, "cannot tell");
 }
+
+/// In the first few trials, this setting seems too slow. Its row in the table meets both goals.
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_setting_that_meets_the_goals_in_its_review_is_advised() {
+    let command = "tune memberlist-lan --nodes 4 --survive pause=20s --detect 35s";
+    assert_answer("", command, 0, "Use gossip_lan.probe_interval=4500ms");
+}

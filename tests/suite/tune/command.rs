@@ -532,8 +532,8 @@ fn a_quick_enough_setting_is_found_in_spite_of_heavy_jitter() {
     fs::write(&file, (1..=3600).map(reply).collect::<String>()).expect("the log can be written");
     let question = "measured-network --nodes 20 --in quiet --detect 3s";
     let result = result_with(question, &["--ping", utf8(&file)]);
-    // No setting that is so quick also survives the slowest replies of the log.
-    assert_eq!(result["quick"]["detection"]["met"], true, "{result}");
+    assert_eq!(result["recommendation"]["detection"]["met"], true, "{result}");
+    assert_eq!(result["recommendation"]["misses"], json!([]), "{result}");
 }
 
 #[test]
