@@ -171,3 +171,9 @@ fn a_fault_harms_the_nodes_that_share_it_unless_their_observer_stands_still_too(
         assert_eq!(rows[0]["false_positives"].to_string(), expected, "{command}");
     }
 }
+
+#[test]
+fn the_warning_about_a_replaced_latency_shortens_its_long_list() {
+    let warnings = hbsim_ok(&["check", "measured-network", "--in", "quiet"]).stderr;
+    assert!(warnings.contains("values = [177 values]"), "{warnings}");
+}

@@ -5,7 +5,7 @@
 
 use hbsim_base::config::{
     Assignment, Document, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional,
-    required,
+    required, with_short_lists,
 };
 use hbsim_base::error::{Error, SourceLocation, printable};
 use hbsim_base::units::Span;
@@ -140,7 +140,7 @@ pub fn use_conditions_file(
         if let Some(entry) = document.remove(path)
             && set.iter().all(|assignment| assignment.key != path)
         {
-            replaced.push(format!("{path} = {}", entry.value.kind));
+            replaced.push(with_short_lists(&format!("{path} = {}", entry.value.kind)));
         }
     }
     // Replacing `quiet` is not worth a note: presets only name it for lack of better conditions.
