@@ -53,7 +53,7 @@ fn tune_claims_no_more_than_it_has_counted() {
         faults=[{kind='partition',isolate='each',mtbf='10m',for='3s'}]";
 
     for (scenario, world, goal, real_world, days) in [
-        (pauses_that_meet, "- --in quiet", "--detect 15s", "- --in quiet", 60.0),
+        (pauses_that_meet, "- --in quiet", "--survive 3s", "- --in quiet", 60.0),
         (two_monitors, "- --set conditions=quiet", "--detect 15s", "- --set conditions=quiet", 5.0),
         ("", &logged, "--detect 8s", outages_that_meet, 2.0),
     ] {

@@ -9,6 +9,8 @@ const MONITOR: &str = "topology = { kind = 'centralized', interval = '1s' }\n\
 /// Conditions of its own, so that `tune` adds no built-in ones.
 const QUIET: &str = "tests/data/no-rare-faults.toml";
 const CRASHES: &str = "{ kind = 'crash', nodes = 'random:10', at = { between = ['2m', '8m'] } }";
+const LEFT_OUT: &str =
+    "The detection times leave out recurring faults that hit a monitor or a coordinator";
 
 fn number(value: &Value) -> f64 {
     value.as_f64().unwrap_or(f64::INFINITY)
@@ -17,15 +19,51 @@ fn number(value: &Value) -> f64 {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn the_detection_time_of_tune_is_that_of_plain_runs_with_the_faults_that_last() {
+    let scenario_with = |fault| {
+        format!("replications = 100\ncluster.nodes = 20\n{MONITOR}\nfaults = [{CRASHES}, {fault}]")
+    };
     for fault in [
         "{ kind = 'clock', nodes = 'm0', at = '0s', drift = -300000 }",
-        "{ kind = 'pause', nodes = 'm0', every = '30s', for = '3s', on_resume = 'messages' }",
         "{ kind = 'slow', nodes = 'm0', at = '0s', added_delay = '40ms' }",
     ] {
-        let scenario = format!(
-            "replications = 100\ncluster.nodes = 20\n{MONITOR}\nfaults = [{CRASHES}, {fault}]"
-        );
-        assert_same_detection_time(&scenario, "-", "");
+        assert_same_detection_time(&scenario_with(fault), "-", "");
+    }
+
+    // A fault of the monitor that comes and goes is left out, and the answer says so.
+    let pause =
+        "{ kind = 'pause', nodes = 'm0', every = '30s', for = '3s', on_resume = 'messages' }";
+    let result = json_of(&scenario_with(pause), &format!("tune - --in {QUIET}"));
+    let answer = result["answer"].as_str().expect("a text");
+    assert!(answer.contains(&format!("{LEFT_OUT}, such as the pause in faults.1.")), "{answer}");
+}
+
+/// With such pauses, `tune` once promised a p99 of 2.5 s, and plain runs needed 120 s.
+#[test]
+fn a_goal_for_the_detection_has_no_verdict_if_a_fault_recurs_at_an_observer() {
+    for (topology, nodes, has_verdict) in [
+        ("centralized", "m0", false),
+        ("centralized", "everybody", false),
+        ("centralized", "n0", true),
+        ("hierarchical", "c-0-0", false),
+        ("hierarchical", "g0", false),
+        ("hierarchical", "n0", true),
+    ] {
+        for kind in ["pause", "crash"] {
+            for recurs in ["every", "mtbf"] {
+                let scenario = format!(
+                    "cluster.nodes = 6\n{}\n\
+                    faults = [{{ kind = '{kind}', nodes = '{nodes}', {recurs} = '5m', for = '1m' }}]",
+                    MONITOR.replace("centralized", topology)
+                );
+                let result = json_of(&scenario, &format!("tune - --in {QUIET} --detect 10s"));
+
+                let answer = result["answer"].as_str().expect("a text");
+                let verdict = if has_verdict { "met" } else { "unknown" };
+                assert_eq!(result["verdict"], verdict, "{answer}\n{scenario}");
+                assert_eq!(answer.contains(LEFT_OUT), !has_verdict, "{answer}\n{scenario}");
+                assert!(!answer.contains("do not work"), "{answer}\n{scenario}");
+            }
+        }
     }
 }
 
