@@ -4,7 +4,8 @@ use std::assert_matches;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use hbsim::{ScenarioInput, Session};
+use hbsim::{Request, ScenarioInput, Session};
+use hbsim_report::chart::Drawing;
 use hbsim_test_support::project;
 
 use crate::helpers::program::{hbsim, hbsim_ok, json_of, scratch, utf8};
@@ -407,6 +408,21 @@ fn a_figure_without_any_drawing_names_its_findings_instead_of_bands() {
 
     let svg = fs::read_to_string(&chart).expect("the chart");
     assert!(svg.contains("observers") && !svg.contains("Bands"), "{svg}");
+}
+
+/// Of four crashes, one is detected, two are over too soon, and one comes when the monitor is gone.
+#[test]
+fn the_chart_of_the_observers_is_about_all_crashes() {
+    let faults = "[{kind='crash',nodes='n0',at='10s'},{kind='crash',nodes='n1..n2',at='20s',for='1s'},\
+        {kind='crash',nodes='m0',at='1m'},{kind='crash',nodes='n3',at='2m'}]";
+    let scenario = ScenarioInput::new("small.toml", SMALL).set("loss", 0).set("faults", faults);
+    let request = Request::Run { scenario, traffic: false };
+    let report = Session::new().answer(&request).expect("an answer");
+
+    let chart = report.charts().find(|chart| chart.name == "observers").expect("the chart");
+    assert!(chart.title.starts_with("25 % of the crashes are detected"), "{}", chart.title);
+    let Drawing::Curves { curves, .. } = &chart.drawing else { panic!("it has curves") };
+    assert_matches!(curves[0].points.last(), Some([_, 0.25]));
 }
 
 #[test]
