@@ -3,7 +3,6 @@
 //! For example, gossip has few false positives partly because most nodes must agree. Whoever sees
 //! only a table, a chart or the CSV must learn that, too.
 
-use hbsim_base::units::percent;
 use hbsim_sim::model::{Authority, FaultConfig};
 use hbsim_sim::scenario::Scenario;
 
@@ -22,8 +21,7 @@ pub(super) struct Assumptions {
     pub without_effect: Option<String>,
     /// Where the monitors stand in a partition.
     pub sides: Option<String>,
-    pub loss_of_large_messages: Option<f64>,
-    /// What else follows from their size.
+    /// What follows if a message needs several packets.
     pub large_messages: Option<&'static str>,
     /// The timeouts besides that of the detector.
     pub other_timeouts: Option<String>,
@@ -46,7 +44,6 @@ impl Assumptions {
             sides: sides_text(scenario).or(places_text(scenario).filter(|_| has_partition)),
             large_messages: large_messages(scenario),
             other_timeouts: joined(&timeouts, "; "),
-            loss_of_large_messages: loss_of_large_messages(scenario),
         }
     }
 
@@ -60,9 +57,6 @@ impl Assumptions {
         parts.extend(self.left_out.as_ref().map(|names| format!("left out: {names}")));
         parts.extend(self.without_effect.as_ref().map(|names| format!("no effect: {names}")));
         parts.extend(self.sides.clone());
-        if let Some(share) = self.loss_of_large_messages {
-            parts.push(format!("UDP loses {} of the large messages", percent(share)));
-        }
         parts.extend(self.large_messages.map(str::to_owned));
         parts.join("; ")
     }
@@ -91,16 +85,6 @@ fn decided_by(scenario: &Scenario) -> &'static str {
     }
 }
 
-/// The share of the messages that UDP loses, if that is higher because they need several packets.
-fn loss_of_large_messages(scenario: &Scenario) -> Option<f64> {
-    let (_, packets) = scenario.message_size();
-    if packets < 2 {
-        return None;
-    }
-    let share = scenario.message_delivery().mean_loss();
-    (share > 0.0).then_some(share)
-}
-
 fn large_messages(scenario: &Scenario) -> Option<&'static str> {
     if scenario.needs_its_tcp() {
         return Some("TCP carries the messages, because they are too large for UDP");
@@ -108,9 +92,6 @@ fn large_messages(scenario: &Scenario) -> Option<&'static str> {
     let (_, packets) = scenario.message_size();
     let has_loss = scenario.network.can_lose_messages()
         || scenario.faults.iter().any(FaultConfig::adds_packet_loss);
-    (packets > 1
-        && has_loss
-        && !scenario.network.has_tcp()
-        && loss_of_large_messages(scenario).is_none())
-    .then_some("a message needs several packets, so a bad link loses it several times as often")
+    (packets > 1 && has_loss && !scenario.network.has_tcp())
+        .then_some("a message needs several packets, and is lost if one of them is")
 }
