@@ -3,7 +3,7 @@
 //! - [`added_crash`] gives a scenario without a crash one.
 //! - [`settings`] lists the intervals and timeouts that a search can try.
 //! - [`timeout`] finds the first of them that is large enough.
-//! - [`topologies`] gives a scenario other topologies, and finds their worst node to lose.
+//! - [`topologies`] gives a scenario other topologies, and finds their single points of failure.
 //! - [`workers`] are the threads that simulate for a search.
 //!
 //! Its results are data, and `answers` makes reports of them.

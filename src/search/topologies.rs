@@ -2,9 +2,11 @@
 
 mod variant;
 
+use std::cmp::Reverse;
+
 use hbsim_base::error::Error;
 use hbsim_sim::cell::CellResult;
-use hbsim_sim::model::{FaultConfig, NodeRole};
+use hbsim_sim::model::{FaultConfig, NodeId, NodeRole, Watches};
 use hbsim_sim::results::{Estimates, Metric};
 use hbsim_sim::runner::{Journal, Plan, Runner};
 use hbsim_sim::scenario::Scenario;
@@ -38,14 +40,14 @@ pub(crate) struct ComparedTopology<'a> {
     pub worst_node: Option<DeadNode>,
 }
 
-/// The node without which most crashes stay undetected. It tries the first node of each role.
+/// The node without which most crashes stay undetected. It tries one node of each role.
 pub(crate) fn worst_dead_node(
     scenario: &Scenario,
     workers: Workers<'_>,
 ) -> Result<Option<DeadNode>, Error> {
     let mut dead_nodes = Vec::new();
     for role in NodeRole::ALL {
-        let Some(id) = scenario.cluster().nodes_with_role(role).next() else { continue };
+        let Some(id) = node_to_lose(scenario, role) else { continue };
         let node = scenario.node_name(id);
         let mut with_dead_node = short_runs(scenario, LONGER_WITH_DEAD_NODE);
         with_dead_node.faults.push(FaultConfig::dead_for(
@@ -69,6 +71,19 @@ pub(crate) fn worst_dead_node(
         dead_nodes.push(DeadNode { node, role: role.to_owned(), undetected });
     }
     Ok(dead_nodes.into_iter().max_by(|one, other| one.undetected.total_cmp(&other.undetected)))
+}
+
+/// The first node of a role. Regions can differ in size, so among the coordinators it is the one
+/// that watches most nodes.
+fn node_to_lose(scenario: &Scenario, role: NodeRole) -> Option<NodeId> {
+    let first = scenario.cluster().nodes_with_role(role).next()?;
+    if role == NodeRole::Coordinator
+        && let Watches::Groups(regions) = scenario.topology_properties().watches
+    {
+        let largest = regions.iter().min_by_key(|region| Reverse(region.subjects.len()))?;
+        return Some(NodeId(largest.observers.start));
+    }
+    Some(first)
 }
 
 /// The results of short runs. The runs themselves are not kept.

@@ -123,6 +123,22 @@ fn the_worst_role_shows_a_single_point_of_failure() {
 }
 
 #[test]
+fn the_coordinator_that_watches_most_nodes_is_the_worst_to_lose() {
+    for (regions, worst) in [
+        ("{edge=4,main=36}", "c-main-0"),
+        ("{core=36,edge=4}", "c-core-0"),
+        ("{a=2,b=36,c=2}", "c-b-0"),
+    ] {
+        let cluster = format!("cluster={{regions={regions}}}");
+        let rows = table(&["--topologies", "hierarchical", "--set=monitors=2", "--set", &cluster]);
+        let row = rows.rows().next_back().expect("the row of the hierarchy");
+        let share = row.number("undetected_share_without_worst_node").expect("a share");
+        assert_eq!(row.text("worst_node"), worst, "{regions}");
+        assert!((0.8..1.0).contains(&share), "{regions}: {share}");
+    }
+}
+
+#[test]
 #[ignore = "long: run by .ci/all"]
 fn the_settings_of_a_real_system_carry_over_into_the_commands() {
     let faults = "faults=[{kind='crash',nodes='n1',at='2m'},{kind='partition',isolate='n0',at='1m',for='8s'}]";
