@@ -57,7 +57,7 @@ pub fn apply_monitor_lease(
         if matches!(effect, FaultEffect::Partition(_)) {
             outages.entry(node).or_default().push(fault);
         }
-        if !hitting_successors.contains(&FaultContext::fault_index_of(fault_id)) {
+        if !hitting_successors.contains(&FaultContext::fault_number_of(fault_id)) {
             with_successor.entry(node).or_default().push(fault);
         }
     }

@@ -7,7 +7,7 @@ mod reading;
 use hbsim_base::config::{Document, Table, read_table};
 use hbsim_base::error::Diagnostics;
 
-use super::LatencyDistribution;
+use super::{DistributionKind, LatencyDistribution};
 
 /// Reads a distribution, or returns the error messages.
 fn read(keys: &str) -> Result<LatencyDistribution, String> {
@@ -132,3 +132,13 @@ const DISTRIBUTIONS: &[Example] = &[
         first_draws_ns: [2_000_000, 3_000_000, 1_958_331],
     },
 ];
+
+#[test]
+fn each_kind_of_distribution_has_an_example() {
+    for kind in DistributionKind::KINDS {
+        let first_line = format!("kind = \"{kind}\"");
+        let has_kind =
+            |example: &Example| example.keys.replace('\'', "\"").starts_with(&first_line);
+        assert!(DISTRIBUTIONS.iter().any(has_kind), "add an example of {kind} to DISTRIBUTIONS");
+    }
+}

@@ -32,9 +32,9 @@ pub trait Fault {
 /// The run for which a fault is planned.
 #[derive(Clone, Copy, Debug)]
 pub struct FaultContext {
-    /// The position of the fault in the scenario. It selects the random numbers, so that the plan
-    /// does not depend on the rest of the scenario.
-    pub(crate) fault_index: u64,
+    /// The number of the fault, such as 2 for `faults.2`. It selects the random numbers, so that
+    /// the plan does not depend on the rest of the scenario.
+    pub(crate) fault_number: u64,
     /// All nodes.
     pub(crate) cluster: Cluster,
     /// The end of the run.
@@ -53,30 +53,30 @@ impl FaultContext {
             // For a fair comparison, g0 gets the faults that m0 has in a topology with monitors.
             let with_monitors = Cluster::monitored(cluster.members, cluster.globals);
             let monitor = with_monitors.monitor(cluster.number(node));
-            return self.with_fault_index(with_monitors.random_stream_id(monitor));
+            return self.with_fault_number(with_monitors.random_stream_id(monitor));
         }
-        self.with_fault_index(cluster.random_stream_id(node))
+        self.with_fault_number(cluster.random_stream_id(node))
     }
 
     /// The id of an occurrence of this fault. Occurrences are numbered from 0, across all targets.
     pub(crate) fn fault_id(&self, occurrence: usize) -> u64 {
-        self.with_fault_index(occurrence as u64)
+        self.with_fault_number(occurrence as u64)
     }
 
     /// The position in the scenario of the fault to which an occurrence belongs.
-    pub(crate) fn fault_index_of(fault_id: u64) -> u64 {
+    pub(crate) fn fault_number_of(fault_id: u64) -> u64 {
         fault_id >> 32
     }
 
     /// The entity for nodes that are affected together, for the leader, and for the network.
     pub(crate) fn shared_entity(&self) -> u64 {
         const NO_NODE: u32 = u32::MAX;
-        self.with_fault_index(NO_NODE.into())
+        self.with_fault_number(NO_NODE.into())
     }
 
     /// Makes an id of 32 bits unique among all faults of the scenario.
-    fn with_fault_index(&self, id: u64) -> u64 {
-        self.fault_index << 32 | id
+    fn with_fault_number(&self, id: u64) -> u64 {
+        self.fault_number << 32 | id
     }
 
     pub(crate) fn random(&self, purpose: RandomPurpose, entity: u64, occurrence: u64) -> Random {
