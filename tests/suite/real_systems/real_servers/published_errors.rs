@@ -157,6 +157,7 @@ fn the_readme_states_the_errors_of_the_predictions() {
     let latest = late.iter().map(Row::blind).fold(0.0, f64::max);
     let never = predicted_as(&rows, NEVER);
 
+    let failed = wrong(&never, Row::blind);
     let close = within_ten_percent(&times, Row::blind);
     let points = median_points_off(&sometimes(&rows), Row::blind);
     let claims = [
@@ -165,7 +166,8 @@ fn the_readme_states_the_errors_of_the_predictions() {
         format!("leaves out {} nearly instant detections", instant.len()),
         format!("for {} of which hbsim was up to {latest:.0} s late", late.len()),
         format!("of {} faults that hbsim called harmless", never.len()),
-        format!("{} evicted a live node at least once", wrong(&never, Row::blind).len()),
+        format!("{} evicted a live node at least once", failed.len()),
+        format!("{} of them did so in most trials", those(&failed, |row| row.real > 0.5).len()),
         format!("the median error was {points:.0} percentage points"),
     ];
     assert_says("README.md", &claims);
