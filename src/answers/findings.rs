@@ -28,11 +28,9 @@ pub(crate) enum Finding {
     Overload {
         mean_wait_s: f64,
     },
-    /// Most requests failed for a while in `collapsed` of the `runs`, and until the end in
-    /// `unrecovered` of them. The start and the length are means.
+    /// Most requests failed for a while in `collapsed` of the `runs`, and `unrecovered` of these
+    /// ended before the nodes had caught up.
     Collapse {
-        start_s: f64,
-        length_s: f64,
         collapsed: f64,
         unrecovered: f64,
         runs: f64,
@@ -42,7 +40,7 @@ pub(crate) enum Finding {
         share: f64,
     },
     /// With asynchronous replication, the conflicting writes are lost.
-    SplitBrain {
+    ConflictingWrites {
         writes_per_run: f64,
         are_lost: bool,
     },
@@ -99,10 +97,8 @@ impl Finding {
         {
             findings.push(Finding::Overload { mean_wait_s });
         }
-        if let Some(start_s) = estimates.value(Metric::CollapseStartMean) {
+        if total(Metric::CollapsedRuns) > 0.0 {
             findings.push(Finding::Collapse {
-                start_s,
-                length_s: total(Metric::Collapsed) / total(Metric::CollapsedRuns),
                 collapsed: total(Metric::CollapsedRuns),
                 unrecovered: total(Metric::UnrecoveredRuns),
                 runs: runs.len() as f64,
@@ -113,7 +109,7 @@ impl Finding {
             findings.push(Finding::RestartLoop { share });
         }
         if total(Metric::ConflictingWrites) > 0.0 {
-            findings.push(Finding::SplitBrain {
+            findings.push(Finding::ConflictingWrites {
                 writes_per_run: per_run(Metric::ConflictingWrites),
                 are_lost: scenario.clients.is_some_and(|clients| clients.async_replication),
             });
@@ -173,7 +169,7 @@ impl Finding {
             Finding::Overload { .. } => "overload",
             Finding::Collapse { .. } => "collapse",
             Finding::RestartLoop { .. } => "restart loop",
-            Finding::SplitBrain { .. } => "split brain",
+            Finding::ConflictingWrites { .. } => "conflicting writes",
             Finding::NoFailover { .. } => "no failover",
             Finding::StuckDown { .. } => "stuck down",
             Finding::Unobserved(_) => "unobserved",
@@ -191,13 +187,17 @@ impl Finding {
             Finding::Overload { .. } => "a node gets more messages than it can handle",
             Finding::Collapse { .. } => "most requests fail for a while in some runs",
             Finding::RestartLoop { .. } => "nodes are restarted again before they are back",
-            Finding::SplitBrain { .. } => "two leaders accept writes at the same time",
+            Finding::ConflictingWrites { .. } => {
+                "an old leader accepts writes that its successor lacks"
+            }
             Finding::NoFailover { .. } => "a failover lacks the majority of all monitors",
-            Finding::StuckDown { .. } => "live nodes stay marked down",
-            Finding::Unobserved(_) => "too few observers are alive to detect some crashes",
-            Finding::Undetected(_) => "some crashes are never detected",
+            Finding::StuckDown { .. } => {
+                "live nodes are marked down for most of a run, or until its end"
+            }
+            Finding::Unobserved(_) => "too few observers are active to detect some crashes",
+            Finding::Undetected(_) => "some crashes are not detected",
             Finding::Overlooked { .. } => {
-                "a dead node counts as alive for far longer than the detection time"
+                "a dead node counts as alive for far longer than the settings suggest"
             }
         }
     }
@@ -207,32 +207,34 @@ impl Finding {
         match self {
             Finding::TooLarge => format!("{}.", self.meaning()),
             Finding::Overload { mean_wait_s } => format!(
-                "Messages wait {} on average in an overloaded machine.",
+                "A machine is overloaded. In the whole cluster, a message waits {} on average.",
                 short_duration(mean_wait_s)
             ),
-            Finding::Collapse { start_s, length_s, collapsed, unrecovered, runs } => {
-                let start = format!("The cluster collapses at {}", short_duration(start_s));
-                let how_often =
-                    format!("({} of {})", format_number(collapsed), counted(runs, "run"));
+            Finding::Collapse { collapsed, unrecovered, runs } => {
+                let start = format!(
+                    "The cluster collapses in {} of {}",
+                    format_number(collapsed),
+                    counted(runs, "run")
+                );
                 if unrecovered == 0.0 {
-                    format!("{start} and recovers after {} {how_often}.", short_duration(length_s))
+                    format!("{start}, and recovers.")
                 } else if unrecovered == collapsed {
-                    format!("{start} and does not recover {how_often}.")
+                    format!("{start}, and has not recovered by the end.")
                 } else {
                     let unrecovered = counted(unrecovered, "run");
-                    format!("{start} {how_often}, and does not recover in {unrecovered}.")
+                    format!("{start}, and has not recovered by the end of {unrecovered}.")
                 }
             }
             Finding::RestartLoop { share } => format!(
                 "A restart loop: {} of the restarts hit a node that has not yet passed a check.",
                 percent(share)
             ),
-            Finding::SplitBrain { writes_per_run, are_lost: true } => format!(
+            Finding::ConflictingWrites { writes_per_run, are_lost: true } => format!(
                 "An old leader accepts {} writes per run that are lost, because its successor \
                  lacks them.",
                 short_number(writes_per_run)
             ),
-            Finding::SplitBrain { writes_per_run, are_lost: false } => format!(
+            Finding::ConflictingWrites { writes_per_run, are_lost: false } => format!(
                 "An old leader accepts {} conflicting writes per run.",
                 short_number(writes_per_run)
             ),
@@ -241,10 +243,10 @@ impl Finding {
                 counted(verdicts, "verdict")
             ),
             Finding::StuckDown { nodes_per_run: 1.0 } => {
-                "One live node stays marked down most of the time, or for good.".to_owned()
+                "One live node is marked down for most of a run, or until its end.".to_owned()
             }
             Finding::StuckDown { nodes_per_run } => format!(
-                "{} live nodes per run stay marked down most of the time, or for good.",
+                "On average, {} live nodes are marked down for most of a run, or until its end.",
                 short_number(nodes_per_run)
             ),
             Finding::Unobserved(failures) => {
@@ -272,7 +274,7 @@ impl Finding {
 }
 
 /// The reason that `run` and `why` both give for an unobserved crash.
-pub(super) const NOBODY_CAN_DECIDE: &str = "too few observers are alive to decide";
+pub(super) const NOBODY_CAN_DECIDE: &str = "too few observers are active to decide";
 
 /// The reason that they give for an ignored crash.
 pub(super) const ONLY_THE_LEADER: &str = "only a leader is ever declared dead";

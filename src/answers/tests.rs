@@ -340,8 +340,11 @@ fn up_to_200_settings_are_all_shown_and_a_note_says_where_the_rest_is() {
 fn a_row_is_marked_for_what_was_observed_and_for_nothing_else() {
     for (change, finding) in [
         ("faults.0.for=2s", None),
-        ("faults.0.kind=hang", Some("some crashes are never detected")),
-        ("network.loss=1.0", Some("live nodes stay marked down")),
+        ("faults.0.kind=hang", Some("some crashes are not detected")),
+        (
+            "network.loss=1.0",
+            Some("live nodes are marked down for most of a run, or until its end"),
+        ),
         (
             "cluster.capacity.per_message=200ms",
             Some("a node gets more messages than it can handle"),

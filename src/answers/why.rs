@@ -1,6 +1,6 @@
-//! Explains a single wrong opinion or a single crash: what happened, and what would have prevented
-//! the wrong opinion or shortened the detection. Where hbsim cannot know the cause, [`Evidence`]
-//! only lists the events.
+//! Explains a single wrong opinion or a single crash: what happened, and which setting prevented
+//! the wrong opinion in a repeated run. Where hbsim cannot know the cause, [`Evidence`] only lists
+//! the events.
 //!
 //! - An *incident* is the wrong opinion or the crash. Its *subject* is the node that was considered
 //!   dead or has crashed, and its *observer* is the node that judged the subject.
@@ -153,12 +153,13 @@ impl<'a> Incident<'a> {
         try_setting: TrySetting<'_>,
     ) -> IncidentReport {
         let context = IncidentContext::new(self, event_log.clone());
-        let report = match self.kind {
+        let mut report = match self.kind {
             IncidentKind::WrongOpinion(opinion) => {
                 wrong_opinion::explain_wrong_opinion(self, opinion, &context, try_setting)
             }
             IncidentKind::Crash(crash) => crash::explain_crash(self, crash, &context),
         };
+        report.explanation.retain(|paragraph| !paragraph.is_empty());
         IncidentReport {
             events: repetitions::collapse(&event_lines::event_lines(&context), MAX_EVENT_LINES),
             diagram: Some(self.diagram(&context, event_log, &report.answer)),

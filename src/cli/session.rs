@@ -17,7 +17,7 @@ pub(super) struct Resources {
     /// allow]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     threads: Option<u16>,
-    /// The maximum memory for all runs, such as 8GB [default: all free memory]
+    /// The limit for the estimated memory of all runs, such as 8GB [default: all free memory]
     #[arg(long, value_name = "SIZE", value_parser = parse_memory_size)]
     memory: Option<f64>,
 }

@@ -139,7 +139,7 @@ pub(super) fn cost_of_cells(
     let threads = *threads_or_refusal.as_ref().unwrap_or(&1) as f64;
     let memory = (0..plan.groups()).map(|group| plan.cost(group).memory_bytes).fold(0.0, f64::max);
     let totals = Block::Lines(format!(
-        "{} in {} with shared simulations, up to {} of memory",
+        "{} in {} with shared simulations, and an estimated {} of memory",
         counted(f64::from(plan.cells()), "cell"),
         counted(f64::from(plan.groups()), "group"),
         format_bytes(memory * threads),

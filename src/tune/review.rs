@@ -105,11 +105,11 @@ impl Review {
 /// Why the cluster does not work at all with a setting, which then meets no goal.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Breakdown {
-    /// There is no leader for this share of the time, even without faults.
+    /// There is no leader for this share of the run without an injected fault.
     NoLeader(f64),
-    /// A node is marked down for this share of the time, even without faults.
+    /// A node is marked down for this share of the run without an injected fault.
     MarkedDown(f64),
-    /// A crash is never detected in this share of the trials.
+    /// This share of the trials ended before their crash was detected.
     Undetected(NodeFault, f64),
     /// A node is killed again before it has started.
     RestartLoop,

@@ -50,7 +50,7 @@ impl Column {
 
     pub(crate) fn format(self, value: f64) -> String {
         match self.metric {
-            // Only a detection that takes for ever reads as "never". A good period does not.
+            // Only an infinite detection time reads as "undetected". A good period does not.
             metric if value.is_infinite() && !is_detection_time(metric) => "∞".to_owned(),
             metric if metric.is_duration() => short_duration(value),
             // The heading says "per s".

@@ -385,13 +385,9 @@ fn results_text(Summary { estimates, .. }: &Summary, record: &RunRecord) -> Stri
 
     let average = if estimates.total(Metric::Detected) > 1.0 { " on average" } else { "" };
     let detection = time_text(Metric::DetectedMean);
-    // The time until all observers know is only named if it reads differently.
-    let by_all = time_text(Metric::DetectionAllMean);
-    let by_all = by_all.filter(|by_all| Some(by_all) != detection.as_ref());
     let too_short = DetectedBy::Authority.too_short(std::slice::from_ref(record)).len() as f64;
     let parts = [
         detection.map(|time| format!("detection after {time}{average}")),
-        by_all.map(|time| format!("by all observers after {time}")),
         count(Metric::Undetected, "crash").map(|crashes| format!("{crashes} not detected")),
         (too_short > 0.0).then(|| format!("{} too short to notice", counted(too_short, "crash"))),
         count(Metric::FalsePositives, "false positive").or(Some("no false positives".to_owned())),

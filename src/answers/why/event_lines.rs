@@ -63,9 +63,7 @@ impl EventDescriber<'_> {
                 let link = format!("between {observer} and {subject}");
                 (IMPORTANT, fault_text(context.scenario, fault, event, link))
             }
-            Event::ActionDelayed(node) => {
-                ("delayed action", by_node(node, "cannot act, because it is paused"))
-            }
+            Event::ActionDelayed(node) => ("delayed action", by_node(node, "cannot act")),
             Event::ActionQueued(node) => {
                 ("delayed action", by_node(node, "cannot send yet, because requests come first"))
             }
@@ -135,11 +133,6 @@ impl EventDescriber<'_> {
             _ => String::new(),
         };
         let kind = kind_text(message.kind);
-        let hangs = message.to == context.subject && context.subject_hangs(at);
-        let fate = |step| match step {
-            MessageStep::ReceiverPaused if hangs => format!("must wait, because {to} hangs"),
-            _ => step_text(step, &to),
-        };
 
         let mut last_step = step;
         let mut text;
@@ -151,12 +144,13 @@ impl EventDescriber<'_> {
                 if result == MessageStep::Received {
                     text += &format!("; it arrives {} later", format_duration(later - at));
                 } else {
-                    text += &format!(": it {}", fate(result));
+                    text += &format!(": it {}", step_text(result, &to));
                 }
             }
         } else {
             let sent = format_time(message.sent);
-            text = format!("the {kind} of {sent} from {from}{over_channel} {}", fate(step));
+            text =
+                format!("the {kind} of {sent} from {from}{over_channel} {}", step_text(step, &to));
         }
 
         // Messages from or to third nodes count as repetitions, whoever these nodes are.
@@ -349,7 +343,8 @@ pub(super) fn step_text(step: MessageStep, to: &str) -> String {
         }
         MessageStep::ConnectionStalled => "must wait, because its connection is stalled".to_owned(),
         MessageStep::ConnectionClosed => "is dropped, because its connection is closed".to_owned(),
-        MessageStep::ReceiverPaused => format!("must wait, because {to} is paused"),
+        // The event is the same for a pause and a hang.
+        MessageStep::ReceiverPaused => format!("waits until {to} reads it"),
         MessageStep::Queued => format!("must wait in the queue of {to}"),
         MessageStep::QueueFull => format!("is dropped, because the queue of {to} is full"),
         MessageStep::ReceiverDown | MessageStep::DiscardedUnread => {

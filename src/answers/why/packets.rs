@@ -65,8 +65,6 @@ impl Packet {
             MessageStep::Sent | MessageStep::SentAgain => {
                 "is sent, and still on its way".to_owned()
             }
-            // The event is the same for a pause and a hang.
-            MessageStep::ReceiverPaused => format!("waits until {to} reads it"),
             step => step_text(step, &to),
         };
         format!("{from} → {to} {} {fate}", truncated(&self.contents, SHOWN_CHARS))

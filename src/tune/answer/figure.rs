@@ -100,14 +100,19 @@ impl Figure {
     }
 
     /// `a node survives a pause of 9 s`
-    pub(super) fn clause(self, review: &Review) -> String {
+    pub(super) fn clause(self, review: &Review, goals: &Goals) -> String {
         let value = self.in_sentence(review);
+        let statistic = goals.detection_or_default().label();
         match self {
             Figure::Detection if review.detection.high.is_infinite() => {
-                "some failures are detected late or never".to_owned()
+                "the trials give no upper limit for the detection time".to_owned()
             }
-            Figure::Detection => format!("a failure is detected within {value}"),
-            Figure::DetectionOfHang => format!("a hung application is detected after {value}"),
+            Figure::Detection => {
+                format!("the detection time ({statistic}) in the trials is at most {value}")
+            }
+            Figure::DetectionOfHang => {
+                format!("a hung application is detected after {value} ({statistic})")
+            }
             Figure::Survived(fault) => {
                 format!("a node survives {} of {value}", fault.with_article())
             }
@@ -119,14 +124,14 @@ impl Figure {
     }
 
     /// `a node survives a pause of 9 s instead of 4 s`
-    pub(super) fn comparison(self, old: &Review, new: &Review) -> String {
-        format!("{} instead of {}", self.clause(new), self.in_sentence(old))
+    pub(super) fn comparison(self, old: &Review, new: &Review, goals: &Goals) -> String {
+        format!("{} instead of {}", self.clause(new, goals), self.in_sentence(old))
     }
 
     pub(super) fn in_sentence(self, review: &Review) -> String {
         match (self, self.of(review)) {
             (Figure::Survived(_), Some(f64::INFINITY)) => "any length".to_owned(),
-            (_, Some(f64::INFINITY)) => "late or never".to_owned(),
+            (_, Some(f64::INFINITY)) => "an unknown time".to_owned(),
             _ => self.cell(review),
         }
     }

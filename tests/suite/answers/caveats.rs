@@ -139,7 +139,7 @@ fn cases() -> Vec<Case> {
             scenario: plain_with(&format!(
                 "{PAUSE} --set faults.0.nodes=n6..n9 --set faults.0.at=1m"
             )),
-            words: "Nodes are not running for 20 % of the time, and only a running node can be",
+            words: "Nodes are not running for 20 % of the time on average, and only a running node",
             ..Case::default()
         },
         Case {

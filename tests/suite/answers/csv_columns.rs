@@ -229,7 +229,7 @@ fn out_with_the_name_of_a_csv_file_writes_only_that_and_replaces_it_only_on_requ
 fn a_row_names_the_problem_that_was_observed() {
     for (arguments, problem) in [
         ("fencing --set sweep={}", ""),
-        ("fencing --set actions={fail_over={after='1s'}}", "split brain"),
+        ("fencing --set actions={fail_over={after='1s'}}", "conflicting writes"),
         ("cascade", "collapse"),
         ("kubernetes-liveness --nodes 5 --set cluster.startup=45s", "restart loop"),
     ] {

@@ -21,7 +21,7 @@ fn csv(scenario: &str, command: &str) -> CsvTable {
 fn words_for(outcome: &str) -> Option<&'static str> {
     match outcome {
         "unnoticed" => Some("back before the cluster notice"),
-        "unobserved" => Some("because too few observers are alive"),
+        "unobserved" => Some("because too few observers are active"),
         "pending" => Some("the run end"),
         _ => None,
     }
@@ -280,5 +280,8 @@ fn sentences_agree_with_the_runs() {
 fn a_detector_that_never_suspects_gets_an_answer() {
     let crash = "--set=faults=[{kind='crash',nodes='n1',at='1m'}]";
     let line = format!("run b.toml {crash} --set=detector=phi --set=threshold=1e30");
-    check("never-suspects", &[(&line, "The runs end before a crash can be detected.", "")]);
+    check(
+        "never-suspects",
+        &[(&line, "No crash is detected before the node is back or the run ends.", "")],
+    );
 }

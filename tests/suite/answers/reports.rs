@@ -189,7 +189,8 @@ fn report_of_a_comparison_or_of_several_results_folders() {
         ],
     );
     assert!(
-        page.contains("Parentheses show") && page.contains("All scenarios have the same 4 crashes")
+        page.contains("Parentheses show")
+            && page.contains("the same nodes crash at the same times")
     );
     let folders = [("one", &file), ("two", &other)].map(|(name, file)| {
         let out = folder.join(name);

@@ -23,7 +23,7 @@ fn a_row_equals_the_result_of_run_with_the_same_changes() {
             assert_eq!(alone.column(column), [row.text(column)], "{name}: {column}");
         }
     }
-    assert!(both.stderr.contains("All scenarios have the same 3 crashes"), "{}", both.stderr);
+    assert!(both.stderr.contains("the same nodes crash at the same times"), "{}", both.stderr);
     let json =
         hbsim_ok(&["compare", "first", "pull", "--replications", "2", "--format", "json"]).stdout;
     assert_eq!(json.matches("\"digest\"").count(), 2);

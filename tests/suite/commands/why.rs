@@ -262,12 +262,12 @@ fn why_blames_what_has_delayed_or_prevented_a_detection() {
              --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
              --set=faults.1={kind='pause',nodes='m0',at='23.5s',for='30s'}",
             "30 s while m0 was paused",
-            "shorter confirm_after",
+            "longest part was the confirmation",
         ),
         (
             "why b.toml --crash=1 --set=confirm_after=9s \
              --set=faults=[{kind='crash',nodes='n1',at='20s'}]",
-            "shorter confirm_after",
+            "longest part was the confirmation",
             "",
         ),
         (
@@ -281,7 +281,7 @@ fn why_blames_what_has_delayed_or_prevented_a_detection() {
             "why b.toml --crash=2 \
              --set=faults=[{kind='crash',nodes='n1',at='20s',for='6s'}] \
              --set=faults.1={kind='crash',nodes='n1',at='28s'}",
-            "received from n1 was 1 s",
+            "longest part was the timeout",
             "",
         ),
         (
@@ -317,8 +317,8 @@ fn why_names_the_faults_and_the_observer_behind_a_wrong_opinion() {
             "why b.toml --wrong-opinion=1 --nodes=1 \
              --set=faults=[{kind='pause',nodes='n0',at='29s',for='0.01s'}] \
              --set=faults.1={kind='pause',nodes='m0',at='31s',for='10s'}",
-            "n0 worked normally",
-            "",
+            "m0 itself was paused for 10 s",
+            "paused, too",
         ),
         // Neither pause alone is long enough.
         (
@@ -339,7 +339,7 @@ fn why_names_the_faults_and_the_observer_behind_a_wrong_opinion() {
             "why b.toml --wrong-opinion=1 \
              --set=faults=[{kind='partition',isolate='n1',at='20s',for='2s'}] \
              --set=faults.1={kind='partition',isolate='n1',at='22s',for='20s'}",
-            "Several partitions blocked 3 heartbeats",
+            "A partition separated m0 and n1",
             "",
         ),
         (
@@ -359,7 +359,7 @@ fn why_names_the_faults_and_the_observer_behind_a_wrong_opinion() {
         (
             "why b.toml --wrong-opinion=1 --nodes=16 --set=topology=swim \
              --set=faults=[{kind='pause',nodes='n1',at='20s',for='40s'}]",
-            "first wrong opinion was that of n11",
+            "earlier wrong opinion was that of n11",
             "",
         ),
         (

@@ -89,9 +89,9 @@ fn the_csv_of_a_sweep_has_the_main_cause() {
 #[test]
 fn handwritten_text_replaces_generated_text_unless_all_is_asked_for() {
     for (command, generated) in [
-        ("run memcache-pool", "live nodes stay marked down"),
+        ("run memcache-pool", "live nodes are marked down for most of a run"),
         ("run memcache-pool", "False downtime is the time"),
-        ("run fencing", "two leaders accept writes"),
+        ("run fencing", "writes that its successor lacks"),
         ("run gc-pauses", "digest"),
         ("run gc-pauses", "How long did detections take?"),
         ("run 6-split-brain --set=quorum=4", "false downtime"),

@@ -95,5 +95,5 @@ fn retries_add_load() {
 #[ignore = "long: run by .ci/all"]
 fn a_sweep_simulates_the_overload() {
     let text = hbsim_ok(&["sweep", "cascade", "--sweep", "nodes=3,4"]).stdout;
-    assert!(!shows(&text.replace('\n', " "), "Overload is not simulated"), "{text}");
+    assert!(!shows(&text.replace('\n', " "), "Overload by heartbeats is not simulated"), "{text}");
 }

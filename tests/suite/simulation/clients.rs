@@ -58,8 +58,8 @@ fn settings_that_make_no_sense_together_get_an_error_that_says_what_to_write() {
 #[test]
 fn why_and_warnings_name_shallow_checks_actions_and_unsafe_leases() {
     for (command, expected) in [
-        ("why hung-node", "Only a deep check finds it"),
-        ("why restart-loop", "must wait, because n0 hangs"),
+        ("why hung-node", "heartbeats of n0 continue while it hangs"),
+        ("why restart-loop", "waits until n0 reads it"),
         (
             "run kubernetes-liveness --set cluster.startup=2m --set initialDelaySeconds=60",
             "A restart loop",

@@ -225,7 +225,10 @@ fn a_figure_says_whether_its_counts_rest_on_a_sample() {
 #[test]
 fn a_time_between_wrong_opinions_that_was_not_seen_has_its_lower_limit() {
     let answer = words_of("run - --all --set follow=sample --set faults=[] --set timeout=30s");
-    assert!(answer.contains("good_period_s_mean ∞ s (") && !answer.contains("never"), "{answer}");
+    assert!(
+        answer.contains("good_period_s_mean ∞ s (") && !answer.contains("undetected"),
+        "{answer}"
+    );
 }
 
 #[test]

@@ -116,7 +116,7 @@ fn an_undetected_crash_has_an_infinite_detection_time() {
         );
         for metric in [Metric::DetectionMean, Metric::DetectionP99] {
             assert_values(&[&faults], &[(metric, f64::INFINITY)]);
-            assert_goal_missed(&[&faults], metric, "never detected 2 of 4 crashes");
+            assert_goal_missed(&[&faults], metric, "did not detect 2 of 4 crashes");
         }
     }
 }
@@ -158,7 +158,7 @@ fn nodes_that_are_always_marked_down_meet_no_goal_about_false_positives() {
             Metric::FalsePositivesPerNodeDay,
             Metric::WrongOpinionsPerPairDay,
         ] {
-            assert_goal_missed(&settings, metric, "marked down most of the time");
+            assert_goal_missed(&settings, metric, "marked down for most of a run");
         }
     }
 }

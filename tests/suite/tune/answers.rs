@@ -138,7 +138,7 @@ fn trials_begin_after_the_first_push_pull() {
         "",
         "tune memberlist-lan --nodes 8 --set gossip_lan.suspicion_mult=40 --survive 3s",
         0,
-        "does not reproduce a failure",
+        "With your settings, a node survives",
     );
     // With a pause of 9 s, 1000 plain runs have two false positives. Trials only survived 5.2 s
     // when the pauses of one run were spread over a push-pull interval.
@@ -196,9 +196,14 @@ fn settings_are_only_changed_if_that_is_needed_and_helps() {
         "",
         "tune rabbitmq --nodes 10 --survive outage=20s",
         0,
-        "does not reproduce a failure",
+        "With your settings, a node survives",
     );
-    assert_answer("", "tune etcd-raft --nodes 2 --survive 60s", 1, "no leader is elected");
+    assert_answer(
+        "",
+        "tune etcd-raft --nodes 2 --survive 60s",
+        1,
+        "before a crashed leader had a successor",
+    );
     assert_answer(
         "",
         "tune consul-check --nodes 10 --in rack --detect 10s",

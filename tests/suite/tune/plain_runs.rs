@@ -61,7 +61,7 @@ fn a_goal_for_the_detection_has_no_verdict_if_a_fault_recurs_at_an_observer() {
                 let verdict = if has_verdict { "met" } else { "unknown" };
                 assert_eq!(result["verdict"], verdict, "{answer}\n{scenario}");
                 assert_eq!(answer.contains(LEFT_OUT), !has_verdict, "{answer}\n{scenario}");
-                assert!(!answer.contains("do not work"), "{answer}\n{scenario}");
+                assert!(!answer.contains("fail the trials"), "{answer}\n{scenario}");
             }
         }
     }
@@ -136,8 +136,8 @@ fn tune_meets_no_goal_if_some_failures_are_never_detected() {
     let pairs = "cluster.nodes = 5\ntopology.kind = 'pairs'\n\
         detector = { kind = 'timeout', timeout = '5s' }";
     for (text, command, reason) in [
-        ("", "tune hung-node", "detected late or never"),
-        (pairs, "tune -", "of the crashes are never detected"),
+        ("", "tune hung-node", "no upper limit for the detection time"),
+        (pairs, "tune -", "of the crashes were still undetected"),
     ] {
         let arguments = format!("{command} --in {QUIET} --detect 10s");
         let output = hbsim_with_input(text, &arguments.split(' ').collect::<Vec<_>>());
@@ -159,8 +159,8 @@ fn a_cluster_that_does_not_work_without_faults_survives_nothing() {
         json_of("", &format!("tune etcd-raft --nodes 3 --in {QUIET} {latency} {settings}"));
     let answer = result["answer"].as_str().expect("a text");
     assert!(
-        answer.starts_with("Your settings do not work")
-            && answer.contains("there is no leader for"),
+        answer.starts_with("Your settings fail the trials")
+            && answer.contains("there was no leader for"),
         "{answer}"
     );
     assert!(
@@ -227,7 +227,9 @@ fn one_node_of_many_that_is_always_marked_down_is_a_cluster_that_does_not_work()
     );
     let result = json_of(&scenario, &format!("tune - --in {QUIET}"));
     assert!(
-        result["answer"].as_str().is_some_and(|text| text.starts_with("Your settings do not work")),
+        result["answer"]
+            .as_str()
+            .is_some_and(|text| text.starts_with("Your settings fail the trials")),
         "{result}"
     );
 }

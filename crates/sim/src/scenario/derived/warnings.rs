@@ -71,8 +71,8 @@ impl Scenario {
             && self.round_trip_limit().is_some()
         {
             warnings.push(format!(
-                "the probe_timeout of {timeout} is shorter than most round trips: live nodes \
-             will be suspected"
+                "the probe_timeout of {timeout} is shorter than the usual round trip on some \
+                 links: live nodes can be suspected"
             ));
         }
         warnings.extend(lease_warning(self));
@@ -326,7 +326,7 @@ fn pause_guard_warning(scenario: &Scenario) -> Option<String> {
     let key = if over == hold { "local_pause_guard" } else { "local_pause_guard.over" };
     let timeout = timeout_as_written(scenario, timeout);
     Some(format!(
-        "an observer that was paused for longer than {timeout} suspects live nodes, but \
+        "an observer that was paused for longer than {timeout} can suspect live nodes, but \
          {key} = \"{over}\" ignores pauses of up to {over}: make it shorter than \
          {timeout}, preferably by an interval"
     ))
