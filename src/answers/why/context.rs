@@ -319,7 +319,10 @@ fn observer_of(crash: &CrashRecord, scenario: &Scenario, log: &RecordedEvents) -
         Event::FaultStarted(fault) if fault.effect.ends_process() => fault.node,
         _ => None,
     });
-    crashed.filter(|node| !scenario.cluster().is_member(*node)).last()
+    let region = scenario.group_of(crash.node);
+    let could_have_watched =
+        |node: &NodeId| !scenario.cluster().is_member(*node) && scenario.group_of(*node) == region;
+    crashed.filter(could_have_watched).last()
 }
 
 fn involves(message: &MessageInfo, node: NodeId) -> bool {

@@ -306,6 +306,15 @@ fn why_blames_what_has_delayed_or_prevented_a_detection() {
             "m0 has been down since 24.000 s",
             "m1 has been down",
         ),
+        // The first coordinator watches n0, and the second crashed last.
+        (
+            "why b.toml --crash=1 --set=topology=hierarchical \
+             --set=faults=[{kind='crash',nodes='n0',at='1m'}] \
+             --set=faults.1={kind='crash',nodes='c-0-0',at='10s'} \
+             --set=faults.2={kind='crash',nodes='c-1-0',at='20s'}",
+            "c-0-0 crashed at 10.000 s",
+            "c-1-0",
+        ),
     ];
     check("why-crash", &rows);
 }
