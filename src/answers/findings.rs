@@ -243,7 +243,8 @@ impl Finding {
                 counted(verdicts, "verdict")
             ),
             Finding::StuckDown { nodes_per_run: 1.0 } => {
-                "One live node is marked down for most of a run, or until its end.".to_owned()
+                "On average, one live node is marked down for most of a run, or until its end."
+                    .to_owned()
             }
             Finding::StuckDown { nodes_per_run } => format!(
                 "On average, {} live nodes are marked down for most of a run, or until its end.",

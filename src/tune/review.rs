@@ -33,7 +33,7 @@ const CRASHES: [NodeFault; 2] = [NodeFault::DeadMachine, NodeFault::Kill];
 pub(crate) struct Review {
     pub setting: Setting,
     pub baseline: Baseline,
-    /// Why the cluster does not work at all with this setting; `None` if it works.
+    /// Why this setting fails the trials; `None` if it does not.
     pub breakdown: Option<Breakdown>,
     /// The time that is compared with the goal; see [`Reviewer::slowest_detection`].
     pub detection: Bounds,
@@ -102,7 +102,7 @@ impl Review {
     }
 }
 
-/// Why the cluster does not work at all with a setting, which then meets no goal.
+/// Why a setting fails the trials, and so meets no goal.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Breakdown {
     /// There is no leader for this share of the run without an injected fault.
@@ -228,7 +228,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         })
     }
 
-    /// Why the cluster does not work at all with a setting; `None` if it works.
+    /// Why a setting fails the trials; `None` if it does not.
     fn breakdown(&mut self, setting: &Setting, effort: Effort) -> Result<Option<Breakdown>, Error> {
         if let Some(breakdown) = breakdown_without_faults(self.baseline(setting)?) {
             return Ok(Some(breakdown));

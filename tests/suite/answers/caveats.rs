@@ -139,7 +139,7 @@ fn cases() -> Vec<Case> {
             scenario: plain_with(&format!(
                 "{PAUSE} --set faults.0.nodes=n6..n9 --set faults.0.at=1m"
             )),
-            words: "Nodes are not running for 20 % of the time on average, and only a running node",
+            words: "The average node is not running for 20 % of the time, and only a running node",
             ..Case::default()
         },
         Case {
@@ -595,10 +595,10 @@ fn an_answer_names_what_lowers_its_counts() {
     let rows = [
         ("run b.toml --set=warmup=30s", "10 runs of 120 s, including a warm-up of 30 s, with", ""),
         ("run b.toml", "10 runs of 120 s with", "warm-up"),
-        (&format!("{sweep} --set=loss=0.2 {two_crash}"), "are not running for 20 % of the", ""),
+        (&format!("{sweep} --set=loss=0.2 {two_crash}"), "is not running for 20 % of the", ""),
         (
             &format!("compare b.toml --topologies=centralized,pull --set=loss=0.2 {two_crash}"),
-            "are not running for 20 % of the",
+            "is not running for 20 % of the",
             "",
         ),
         (&format!("{sweep} {two_crash}"), "0 means fewer than", "not running"),
@@ -608,7 +608,7 @@ fn an_answer_names_what_lowers_its_counts() {
                 "sweep b.toml {two_crash} --set=faults.1={{kind='pause',nodes='n2',at='90s',for='9s'}} \
                  --sweep=faults.0.nodes=n0..n1,n0..n3"
             ),
-            "In some runs, nodes are not running for 20 % of the",
+            "In some runs, the average node is not running for 20 % of the",
             "up to",
         ),
         (

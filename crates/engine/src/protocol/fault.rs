@@ -63,7 +63,7 @@ impl FaultContext {
         self.with_fault_number(occurrence as u64)
     }
 
-    /// The position in the scenario of the fault to which an occurrence belongs.
+    /// The number of the fault to which an occurrence belongs.
     pub(crate) fn fault_number_of(fault_id: u64) -> u64 {
         fault_id >> 32
     }
