@@ -148,7 +148,7 @@ fn goals_that_are_not_shown_are_not_met() {
 fn no_goal_is_met_if_heartbeats_do_not_get_through() {
     assert_not_met(&[(
         "first --nodes 30 --detect 10s --set network.loss=1.0",
-        "a node is marked down for",
+        "a node was marked down for",
     )]);
 }
 
