@@ -67,6 +67,21 @@ fn a_goal_for_the_detection_has_no_verdict_if_a_fault_recurs_at_an_observer() {
     }
 }
 
+/// A CSV file has no headline, and a goal about a start is another reason for no verdict.
+#[test]
+fn each_output_of_tune_says_that_it_leaves_out_a_fault_of_the_monitor() {
+    let scenario = format!(
+        "cluster.nodes = 6\n{MONITOR}\n\
+        faults = [{{ kind = 'pause', nodes = 'm0', every = '5m', for = '1m' }}]"
+    );
+    for options in ["--format csv", "--survive 2s", "--detect 10s --survive start=45s"] {
+        let command = format!("tune - --in {QUIET} {options}");
+        let output = hbsim_with_input(&scenario, &Vec::from_iter(command.split(' ')));
+        let text = (output.stdout + &output.stderr).replace('\n', " ");
+        assert_eq!(text.matches(LEFT_OUT).count(), 1, "{command}\n{text}");
+    }
+}
+
 /// While half of the nodes are away, the alarm lets no verdict through.
 #[test]
 fn the_detection_time_of_tune_includes_the_wait_for_an_alarm_that_leaves_raise() {
