@@ -119,8 +119,8 @@ impl History {
         self.nodes.iter().map(|(node, history)| (*node, &history.periods[..]))
     }
 
-    /// The periods of one node.
-    pub(crate) fn of(&self, node: NodeId) -> &[(Status, Range<Time>)] {
+    /// The periods of one node, in the order in which they began.
+    pub fn of(&self, node: NodeId) -> &[(Status, Range<Time>)] {
         self.nodes.get(&node).map_or(&[], |history| &history.periods)
     }
 

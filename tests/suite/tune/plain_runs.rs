@@ -90,7 +90,9 @@ fn the_detection_time_of_tune_includes_the_wait_for_an_alarm_that_leaves_raise()
         faults = [{{ kind = 'crash', nodes = 'n0', at = {{ between = ['2m', '4m'] }} }},\n\
         {{ kind = 'leave', nodes = 'n1..n4', every = '1m', for = '30s' }}]"
     );
-    assert_same_detection_time(&scenario, "-", "");
+    let review = assert_same_detection_time(&scenario, "-", "");
+    // A leave can end the pause of a trial. The next leave, a minute later, is no detection of it.
+    assert!(number(&review["detection"]["high"]) < 40.0, "{review}");
 }
 
 /// In the long term, the timeout is 2.56 s + 2 s, and the last heartbeat can be 2 s old. After 100
