@@ -249,7 +249,7 @@ fn all_commands_take_a_protocol() {
             "A leader is declared dead when another node takes its place",
         ),
         ("why", json!({}), elections, "n1 declares n0 dead"),
-        ("tune", json!({}), elections, "the detection time (p99) in the trials is"),
+        ("tune", json!({}), elections, "a single crash of the leader is detected within"),
         ("tune", json!({ "survive": "10s" }), three_nodes, "so it only reviews them"),
     ] {
         let report = answer(command, fields, changes).unwrap_or_else(|error| panic!("{error}"));

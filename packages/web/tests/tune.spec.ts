@@ -11,7 +11,7 @@ import { expectAfterSearch } from "./waits";
 test("a system is reviewed first, then goals give lines to copy, which can be watched", async ({ page, context }) => {
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
   await open(page, "#/tune?in=zone");
-  await expectAfterSearch(answer(page)).toContainText("in the trials is at most 45 s");
+  await expectAfterSearch(answer(page)).toContainText("is detected within 45 s");
   await expect(page.locator(".chart")).toContainText("survives an outage");
   await expect(page.getByText("had 0 false positives in 14 min")).toBeVisible();
   await page.getByLabel("Detect a crash within").fill("40");
@@ -83,7 +83,7 @@ test("a system has a readable title, and its first answer needs no search", asyn
   for (const system of ["kafka-consumer", ...ifExhaustive("zookeeper-session")]) {
     await open(page, `#/tune?scenario=${system}`);
     await expect(page.locator(".fresh .setup")).toContainText(system);
-    await expect(answer(page)).toContainText("in the trials is at most");
+    await expect(answer(page)).toContainText("is detected within");
   }
   await page.getByLabel("System").selectOption("zookeeper-session");
   await expect(page).toHaveTitle(/^ZooKeeper sessions: \S+ \| hbsim$/);

@@ -108,7 +108,13 @@ impl Figure {
                 "the trials give no upper limit for the detection time".to_owned()
             }
             Figure::Detection => {
-                format!("the detection time ({statistic}) in the trials is at most {value}")
+                let scenario = &review.setting.scenario_without_conditions;
+                let whose = if scenario.topology_properties().elects_leader {
+                    " of the leader"
+                } else {
+                    ""
+                };
+                format!("a single crash{whose} is detected within {value} ({statistic})")
             }
             Figure::DetectionOfHang => {
                 format!("a hung application is detected after {value} ({statistic})")

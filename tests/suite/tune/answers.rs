@@ -272,6 +272,36 @@ fn false_positives_are_named_but_never_change_the_advice() {
 }
 
 #[test]
+fn a_met_goal_for_the_detection_is_said_to_be_for_a_single_failure() {
+    const LIMIT: &str = "is only checked for a single failure; to see the effect of other faults";
+    for (options, is_said) in [
+        ("--detect 30s", true),
+        ("--detect 10s", true),
+        ("--detect 30s --survive 5s", true),
+        ("--detect 30s --set faults=[]", true),
+        ("--detect 30s --set topology=peers --set faults.0.nodes=n0..n2", true),
+        // No goal for the detection is met here.
+        ("--detect 5s --survive 1m", false),
+        ("--survive 5s", false),
+    ] {
+        let command = format!("tune - {options}");
+        let output = hbsim_with_input(WITH_PAUSES, &Vec::from_iter(command.split(' '))).stdout;
+        let words = Vec::from_iter(output.split_whitespace()).join(" ");
+        assert_eq!(words.contains(LIMIT), is_said, "{command}\n{output}");
+        assert!(words.contains("other faults can delay a detection"), "{command}\n{output}");
+    }
+}
+
+/// In the first batch of trials, a split vote gives this scenario a limit of 423 ms.
+#[test]
+fn the_upper_limit_of_the_detection_time_is_near_its_estimate() {
+    let answer = json_of("", "tune raft-paper");
+    let [value, high] = ["value", "high"]
+        .map(|field| answer["current"]["detection"][field].as_f64().expect("it is a number"));
+    assert!(high <= 1.25 * value, "{value} s has the upper limit {high} s");
+}
+
+#[test]
 #[ignore = "long: run by .ci/all"]
 fn a_count_from_a_sample_says_that_it_is_an_estimate() {
     let command = "tune - --detect 12s --nodes 50 --set topology=gossip --set follow=sample";

@@ -241,7 +241,7 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
         (
             "docling-project/docling-jobkit#102",
             worker,
-            "With your settings, the detection time (p99) in the trials is at most 8",
+            "With your settings, a single crash is detected within 8",
         ),
         (
             "aio-libs/aiokafka#848",
@@ -354,7 +354,7 @@ fn without_goals_the_current_settings_are_reviewed() {
         assert!((9.0..10.0).contains(&result["current"][key].as_f64().expect(key)), "{result}");
     }
     let answer = result["answer"].as_str().expect("a text");
-    for part in ["at most 15", "survives a pause of 9", "an outage of 9"] {
+    for part in ["within 15", "survives a pause of 9", "an outage of 9"] {
         assert!(answer.contains(part), "{answer}");
     }
 }

@@ -237,7 +237,8 @@ impl Scenario {
         if conditions.is_none_or(|conditions| conditions.name == "quiet") {
             return format!("with the scenario's own {own}");
         }
-        format!("{about}, with the scenario's own {own}")
+        // The conditions still give whichever of latency and packet loss the scenario leaves out.
+        format!("{about}, combined with the scenario's own {own}")
     }
 
     /// What the logs of the conditions contain, and what they cannot show.
