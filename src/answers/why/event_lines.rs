@@ -74,7 +74,7 @@ impl EventDescriber<'_> {
             Event::WatchingStarted(pair) => by_observer(pair, format!("starts to watch {subject}")),
             Event::WatchingEnded(pair) => by_observer(pair, format!("stops watching {subject}")),
             Event::ConnectionClosed(pair) => {
-                by_observer(pair, format!("learns that its connection to {subject} is closed"))
+                by_observer(pair, format!("learns that {subject} has left or disconnected"))
             }
             Event::VerdictDelayed(pair) => by_observer(
                 pair,
@@ -258,6 +258,9 @@ impl EventDescriber<'_> {
         if counts_probes || !has_timeout {
             return "it missed too many replies".to_owned();
         }
+        if self.context.scenario.network.channels.len() > 1 {
+            return "too many channels were silent".to_owned();
+        }
 
         let [silent, timeout] = [now, deadline].map(|end| format_duration(end.max(since) - since));
         let ignores_late_replies = self.context.scenario.round_trip_limit().is_some();
@@ -348,7 +351,7 @@ pub(super) fn step_text(step: MessageStep, to: &str) -> String {
         MessageStep::Queued => format!("must wait in the queue of {to}"),
         MessageStep::QueueFull => format!("is dropped, because the queue of {to} is full"),
         MessageStep::ReceiverDown | MessageStep::DiscardedUnread => {
-            format!("is lost, because {to} is down")
+            format!("is not handled, because {to} is down")
         }
         MessageStep::ConnectionRefused => format!("is refused, because {to} is down"),
         MessageStep::Received => format!("reaches {to}"),

@@ -233,7 +233,7 @@ fn an_explanation_allows_for_a_second_circumstance() {
         (
             "etcd-raft --crash=1",
             "{kind='crash',nodes='n1',at='1m'},{kind='partition',isolate='n2..n3',at='1m',for='70s'}",
-            "the election, which needs a majority",
+            "69.13 s until it was declared dead for the cluster",
         ),
         (
             "which-topology --nodes=9 --set=topology=hierarchical --set=silent_region=dead \
@@ -262,12 +262,12 @@ fn why_blames_what_has_delayed_or_prevented_a_detection() {
              --set=faults=[{kind='crash',nodes='n1',at='20s'}] \
              --set=faults.1={kind='pause',nodes='m0',at='23.5s',for='30s'}",
             "30 s while m0 was paused",
-            "longest part was the confirmation",
+            "32 s while it was only suspected",
         ),
         (
             "why b.toml --crash=1 --set=confirm_after=9s \
              --set=faults=[{kind='crash',nodes='n1',at='20s'}]",
-            "longest part was the confirmation",
+            "9 s while it was only suspected",
             "",
         ),
         (
@@ -275,19 +275,19 @@ fn why_blames_what_has_delayed_or_prevented_a_detection() {
              --set=faults=[{kind='hang',nodes='n1',at='20s'}] \
              --set=faults.1={kind='crash',nodes='n1',at='80s'}",
             "then 3 s until the timeout expired",
-            "longest part was the timeout",
+            "passed until the timeout expired",
         ),
         (
             "why b.toml --crash=2 \
              --set=faults=[{kind='crash',nodes='n1',at='20s',for='6s'}] \
              --set=faults.1={kind='crash',nodes='n1',at='28s'}",
-            "longest part was the timeout",
+            "passed until the timeout expired",
             "",
         ),
         (
             "why b.toml --crash=1 --nodes=12 --set=topology=gossip --set=timeout=5s \
              --set=faults=[{kind='crash',nodes='n1',at='20s',for='10s'}]",
-            "longest part was the timeout",
+            "passed until the timeout expired",
             "longest gap",
         ),
         (
