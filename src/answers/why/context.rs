@@ -6,6 +6,8 @@
 //!
 //! For example, if m0 has wrongly considered n3 dead, the context has a pause of m0 but no pause of
 //! n4, and the heartbeats from n3 to m0 but not those to m1. It has the opinions of both monitors.
+//! For a crash in a hierarchy, it also has what disturbs the *uplink*, over which the observer
+//! reports to the global monitors.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -17,7 +19,9 @@ use hbsim_sim::events::{
     ActiveFault, Event, EventFilter, MessageInfo, MessageStep, OpinionChange, Period, ROLE_MESSAGE,
     RecordedEvents, Silence, TimedEvent,
 };
-use hbsim_sim::model::{DegradedLinks, FaultEffect, NodeId, Opinion, Partitions, TopologyConfig};
+use hbsim_sim::model::{
+    DegradedLinks, FaultEffect, NodeId, NodeRole, Opinion, Partitions, TopologyConfig,
+};
 use hbsim_sim::results::{Cause, CrashOutcome, CrashRecord};
 use hbsim_sim::scenario::Scenario;
 
@@ -121,6 +125,7 @@ impl<'a> IncidentContext<'a> {
         let indirect_observer = indirect_observer(incident);
 
         let is_relevant = |event: &Event| match event {
+            _ if !is_wrong_opinion && disturbs_uplink(event, observer, scenario) => true,
             Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
                 concerns_pair(fault, observer, subject, scenario)
             }
@@ -337,6 +342,19 @@ pub(super) fn is_between(message: &MessageInfo, subject: NodeId, observer: Optio
 /// Whether the subject learns which monitor is active. Its heartbeats may go elsewhere after that.
 fn announces_monitor(message: &MessageInfo, step: MessageStep, subject: NodeId) -> bool {
     message.kind == ROLE_MESSAGE && step == MessageStep::Received && message.to == subject
+}
+
+/// Whether this is a fault between the observer and a global monitor, or a report that has failed.
+fn disturbs_uplink(event: &Event, observer: Option<NodeId>, scenario: &Scenario) -> bool {
+    scenario.cluster().nodes_with_role(NodeRole::Global).any(|global| match event {
+        Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
+            concerns_pair(fault, observer, global, scenario)
+        }
+        Event::Message { message, step, .. } => {
+            step.is_failure() && Some(message.from) == observer && message.to == global
+        }
+        _ => false,
+    })
 }
 
 /// Whether a fault affects the observer, the subject, or the link between them.

@@ -14,7 +14,7 @@ use hbsim_sim::events::{ActiveFault, Event, MessageInfo, MessageStep, OpinionCha
 use hbsim_sim::model::{ElectionRole, FaultEffect, NodeId, Opinion, Pair, PauseScope};
 use hbsim_sim::scenario::Scenario;
 
-use super::context::is_between;
+use super::context::{concerns_pair, is_between};
 use super::repetitions::{EventLine, IMPORTANT};
 use super::{IncidentContext, format_duration, format_time};
 use crate::answers::timeline::node_periods::{degradation_text, drift_text};
@@ -60,7 +60,11 @@ impl EventDescriber<'_> {
             Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
                 let observer =
                     context.observer.map_or("other nodes".to_owned(), |node| context.name(node));
-                let link = format!("between {observer} and {subject}");
+                // Any other fault in the context is one of the uplink.
+                let is_between_pair =
+                    concerns_pair(fault, context.observer, context.subject, context.scenario);
+                let other_end = if is_between_pair { &subject } else { "a global monitor" };
+                let link = format!("between {observer} and {other_end}");
                 (IMPORTANT, fault_text(context.scenario, fault, event, link))
             }
             Event::ActionDelayed(node) => ("delayed action", by_node(node, "cannot act")),
