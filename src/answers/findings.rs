@@ -216,17 +216,18 @@ impl Finding {
                     format_number(collapsed),
                     counted(runs, "run")
                 );
+                let strained = "some nodes are still overloaded or out of service";
                 if unrecovered == 0.0 {
                     format!("{start}, and recovers.")
                 } else if unrecovered == collapsed {
-                    format!("{start}, and has not recovered by the end.")
+                    format!("{start}, and {strained} at the end.")
                 } else {
                     let unrecovered = counted(unrecovered, "run");
-                    format!("{start}, and has not recovered by the end of {unrecovered}.")
+                    format!("{start}, and {strained} at the end of {unrecovered}.")
                 }
             }
             Finding::RestartLoop { share } => format!(
-                "A restart loop: {} of the restarts hit a node that has not yet passed a check.",
+                "A restart loop: {} of the restarts hit a node that is not yet in service.",
                 percent(share)
             ),
             Finding::ConflictingWrites { writes_per_run, are_lost: true } => format!(

@@ -17,7 +17,7 @@ pub(super) const HARMS: [Metric; 5] = [
 /// split brain lasts for more than this share of a wrong opinion.
 const LASTING_SPLIT: f64 = 0.1;
 /// Beyond this share of the time, detections and false positives are only a small part of the story.
-const MOST_OF_THE_TIME: f64 = 0.5;
+pub(super) const MOST_OF_THE_TIME: f64 = 0.5;
 
 pub(super) fn notable_harms(
     scenario: &Scenario,

@@ -167,7 +167,10 @@ fn the_figure_has_a_panel_for_each_column_of_numbers() {
         ("timeout=20s,30s", &results[..]),
         ("interval=250ms,1s", &results),
         ("topology=centralized,gossip", &with_gossip),
-        ("also_show=[['flaps_per_run'],[]]", &[&results[..], &["Flaps per run"]].concat()),
+        (
+            "also_show=[['flaps_per_run'],[]]",
+            &[&results[..], &["Flaps of all observers per run"]].concat(),
+        ),
     ] {
         let report = sweep(&[axis]);
         let Drawing::Panels { panels: drawn } = &charts(&report)[0].drawing else {
@@ -207,9 +210,9 @@ fn the_title_of_a_timeline_says_if_there_are_nodes_without_a_lane() {
 }
 
 #[test]
-fn the_title_of_a_whole_run_counts_verdicts_only_if_all_nodes_have_a_lane() {
+fn the_title_of_a_whole_run_says_if_some_nodes_have_no_lane() {
     for (nodes, title) in [
-        (9, "The cluster declares 3 of these nodes dead, 0 of them while alive"),
+        (9, "One run from start to end"),
         (200, "Examples from one run; the chart leaves out 191 other nodes"),
     ] {
         let report = run_report(SMALL, &[&format!("cluster.nodes={nodes}")]);
@@ -252,7 +255,11 @@ fn each_chart_gives_the_upper_limit_of_all_zeros_that_it_draws() {
         (&["timeout=2s,9s", "interval=500ms,1s"][..], "trade-off", "720 false positives per day"),
         (&["timeout=2s,9s", "interval=500ms,1s"], "heat-map", "720 false positives per day"),
         // This column has no intervals in the table.
-        (&["timeout=2s,9s", "also_show=[['flaps_per_run']]"], "results", "1.0 flaps per run"),
+        (
+            &["timeout=2s,9s", "also_show=[['flaps_per_run']]"],
+            "results",
+            "1.0 flaps of all observers per run",
+        ),
         // The shorter runs come after the last row of the table.
         (&["duration=4m,2m", "timeout='2s..202s step 1s'"], "results", "360 to 720 false"),
     ] {

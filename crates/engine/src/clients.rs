@@ -119,6 +119,8 @@ pub struct ClientsReadContext {
     pub cluster: Cluster,
     /// Whether the topology elects a leader.
     pub has_leader: bool,
+    /// Whether the topology is invalid, so that nobody knows whether it has a leader.
+    pub is_topology_unknown: bool,
     /// Whether the members vote for it, instead of asking a store for a lease.
     pub is_elected_by_majority: bool,
     /// The `[actions]` table, if there is one.
@@ -251,6 +253,10 @@ impl Clients {
             );
         }
 
+        // The remaining checks depend on whether there is a leader.
+        if context.is_topology_unknown {
+            return;
+        }
         let action = context.actions.and_then(|actions| actions.only_for_clients());
         if self.target == Target::Leader && !context.has_leader {
             let help = "use the topology \"leader\" or \"lease\"; or delete target, and write \

@@ -104,18 +104,19 @@ impl Shown {
 
 pub(super) const MESSAGES: Column = Column::plain(Metric::MessagesPerSecond);
 const BYTES: Column = Column::plain(Metric::BytesPerSecond);
-const BUSIEST: Column = Column::plain(Metric::BusiestNodeMessagesPerSecond);
+pub(super) const BUSIEST: Column = Column::plain(Metric::BusiestNodeMessagesPerSecond);
 pub(crate) const COSTS: [Column; 4] =
     [MESSAGES, BYTES, BUSIEST, Column::plain(Metric::MessagesBetweenRegionsPerSecond)];
 
 /// The metrics that [`usual_columns`] reads, besides the harms, the goals and `also_show`.
-pub(super) const USUAL_METRICS: [Metric; 13] = [
+pub(super) const USUAL_METRICS: [Metric; 14] = [
     Metric::Crashes,
     Metric::Undetected,
     Metric::DetectionMean,
     Metric::DetectedMean,
     Metric::FalsePositivesPerRun,
     Metric::FalsePositivesPerDay,
+    Metric::StuckDown,
     Metric::WrongOpinions,
     Metric::WrongOpinionsPerDay,
     Metric::FailedRequests,
@@ -171,9 +172,10 @@ pub(crate) fn detection_time(table: &ResultTable) -> Column {
     Column::with_interval(if has_undetected { Metric::DetectedMean } else { Metric::DetectionMean })
 }
 
-/// The false positives per day, or their count if a row has a single incident.
+/// The false positives per day, or their count if a row has a single incident, or nodes that are
+/// marked down once and stay so.
 pub(crate) fn false_positives(table: &ResultTable) -> Column {
-    if table.all.iter().any(|one| one.has_single_incident) {
+    if table.all.iter().any(|one| one.has_single_incident || one.has(Metric::StuckDown)) {
         Column::with_interval(Metric::FalsePositivesPerRun)
     } else {
         Column::with_interval(Metric::FalsePositivesPerDay)
@@ -192,7 +194,7 @@ fn wrong_opinions(table: &ResultTable) -> Column {
 fn is_proportional_to_messages(table: &ResultTable, cost: Column) -> bool {
     let per_message = table
         .visible_rows()
-        .filter_map(|one| Some(one.value(cost.metric)? / one.value(MESSAGES.metric)?));
+        .filter_map(|one| Some(one.estimate_in(cost)?.value / one.value(MESSAGES.metric)?));
     let lowest = per_message.clone().fold(f64::INFINITY, f64::min);
     let mut highest = per_message.fold(0.0, f64::max);
 

@@ -91,7 +91,7 @@ fn cases() -> Vec<Case> {
         },
         Case {
             scenario: plain_with("--set faults.1={kind='pause',nodes='n0',mtbf='1d',for='9s'}"),
-            words: "The runs are too short for the pause in faults.1 to occur a few times; with \
+            words: "The runs are too short for the pause in faults.1 to recur a few times; with \
                 as many runs, that needs duration=8h.",
             ..Case::default()
         },
@@ -105,7 +105,7 @@ fn cases() -> Vec<Case> {
         },
         Case {
             scenario: plain_with(EVEN_SPLIT),
-            words: "even across a split, so half of the cluster can be enough.",
+            words: "So if the cluster splits evenly, each half can declare the other dead.",
             ..Case::default()
         },
         Case {
@@ -124,8 +124,8 @@ fn cases() -> Vec<Case> {
             scenario: plain_with(&format!(
                 "{PAUSE} --set faults.2={{kind='crash',nodes='n0',at='40s'}}"
             )),
-            words: "The detection time leaves out more than 10 % of the crashes, because their \
-                nodes are already marked down.",
+            words: "The detection time leaves out 50 % of the crashes, because their nodes are \
+                already marked down.",
             in_headline: Some("leaves out 10 of 20 crashes, because the node is already marked"),
             ..Case::default()
         },
@@ -139,7 +139,7 @@ fn cases() -> Vec<Case> {
             scenario: plain_with(&format!(
                 "{PAUSE} --set faults.0.nodes=n6..n9 --set faults.0.at=1m"
             )),
-            words: "The average node is not running for 20 % of the time, and only a running node",
+            words: "Nodes are not running for 20 % of the time, so a full cluster can have a",
             ..Case::default()
         },
         Case {
@@ -222,7 +222,7 @@ fn a_table_names_the_rows_that_have_a_caveat_and_gives_the_worst_number() {
             format!("{short} {longer} --sweep timeout=3s,8s,15s"),
             "With timeout 8s and 15s, the detection time leaves out up to 80 % of the crashes",
         ),
-        (format!("{EVEN_SPLIT} --sweep faults.1.for=1s,20s"), ". hbsim counts a majority"),
+        (format!("{EVEN_SPLIT} --sweep faults.1.for=1s,20s"), ". Where a majority decides"),
     ] {
         let answer = folder.hbsim(&format!("sweep plain.toml {options}")).stdout;
         assert!(answer.contains(sentence), "{options}: {answer}");
@@ -580,7 +580,7 @@ fn the_suggested_duration_is_long_enough_for_the_fault() {
         }
 
         let sentence = format!(
-            "too short for {name} in faults.0 to occur a few times; with as many runs, that needs duration={duration}."
+            "too short for {name} in faults.0 to recur a few times; with as many runs, that needs duration={duration}."
         );
         assert!(answer.contains(&sentence), "{fault}: {answer}");
         let longer = text(&scenario, &format!("run - --set duration={duration}"));
@@ -595,10 +595,10 @@ fn an_answer_names_what_lowers_its_counts() {
     let rows = [
         ("run b.toml --set=warmup=30s", "10 runs of 120 s, including a warm-up of 30 s, with", ""),
         ("run b.toml", "10 runs of 120 s with", "warm-up"),
-        (&format!("{sweep} --set=loss=0.2 {two_crash}"), "is not running for 20 % of the", ""),
+        (&format!("{sweep} --set=loss=0.2 {two_crash}"), "are not running for 20 % of the", ""),
         (
             &format!("compare b.toml --topologies=centralized,pull --set=loss=0.2 {two_crash}"),
-            "is not running for 20 % of the",
+            "are not running for 20 % of the",
             "",
         ),
         (&format!("{sweep} {two_crash}"), "0 means fewer than", "not running"),
@@ -608,7 +608,7 @@ fn an_answer_names_what_lowers_its_counts() {
                 "sweep b.toml {two_crash} --set=faults.1={{kind='pause',nodes='n2',at='90s',for='9s'}} \
                  --sweep=faults.0.nodes=n0..n1,n0..n3"
             ),
-            "In some runs, the average node is not running for 20 % of the",
+            "For at least one of these results, nodes are not running for 20 % of the",
             "up to",
         ),
         (
@@ -632,13 +632,13 @@ fn notes_state_their_facts_briefly() {
         ),
         (
             &format!("sweep b.toml --set=topology=gossip --sweep=timeout=8s,9s {split}"),
-            "hbsim counts a majority among all other live nodes, even across a split",
+            "hbsim counts all other live nodes, on both sides of a partition",
             "",
         ),
         (
             &format!("sweep b.toml --set=topology=gossip --sweep=timeout=30s,40s {split}"),
             "A wrong opinion is",
-            "across a split",
+            "both sides of a partition",
         ),
         (
             &format!("run b.toml --set=faults=[{rare}]"),

@@ -115,6 +115,6 @@ fn a_comparison_does_not_count_the_crash_of_a_node_that_is_marked_down_as_missed
     let answer = hbsim_in(&folder, &format!("compare b.toml p.toml {crashes}")).stdout;
     // The only share of the crashes that the answer gives is that of its caveat.
     let (_, reason) = answer.split_once("% of the crashes").expect(&answer);
-    assert!(reason.starts_with(", because\ntheir nodes are already marked down."), "{answer}");
+    assert!(reason.starts_with(", because their nodes\nare already marked down."), "{answer}");
     assert!(!reason.contains("% of the crashes"), "{answer}");
 }

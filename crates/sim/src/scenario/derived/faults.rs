@@ -91,6 +91,12 @@ impl Scenario {
             return conditions.faults[index].name.clone();
         }
         let (number, fault) = self.numbered_faults()[position];
-        format!("the {} in faults.{number}", fault.kind())
+        let noun = match fault.kind() {
+            "slow" => "slowdown",
+            "degrade" => "degradation",
+            "clock" => "clock drift",
+            kind => kind,
+        };
+        format!("the {noun} in faults.{number}")
     }
 }

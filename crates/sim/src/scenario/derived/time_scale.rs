@@ -32,7 +32,8 @@ const LONGEST_RESTART_S: f64 = 600.0;
 pub enum Timeout {
     /// The key `detector.timeout`, or what other keys such as `misses` amount to.
     Fixed(Span),
-    /// An election timeout is drawn from a range, and a suspicion of SWIM shrinks within one.
+    /// An election timeout is drawn from a range, and a suspicion of SWIM shrinks within one. The
+    /// silence of `misses` varies if it counts ticks or announced intervals.
     Between(MinMax<Span>),
     /// The detector learns it from the heartbeats.
     Learned,
@@ -148,9 +149,13 @@ impl Scenario {
             None => {
                 let confirmation =
                     self.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
-                Timeout::Fixed(Span::from_seconds(
-                    self.time_scale().timeout - confirmation.seconds(),
-                ))
+                let min = Span::from_seconds(self.time_scale().timeout - confirmation.seconds());
+                match self.detector_silence() {
+                    Some(silence) if silence.min < silence.max => {
+                        Timeout::Between(MinMax { min, max: min + (silence.max - silence.min) })
+                    }
+                    _ => Timeout::Fixed(min),
+                }
             }
         }
     }

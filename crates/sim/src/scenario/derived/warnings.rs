@@ -55,7 +55,7 @@ impl Scenario {
             let effect = if spreads_by_gossip {
                 "observers will consider live nodes dead before their heartbeats have spread"
             } else {
-                "live nodes will be declared dead between two heartbeats"
+                "live nodes can be declared dead between two heartbeats"
             };
             warnings.push(format!(
                 "a timeout of {} is too short for heartbeats every {interval}: {effect}",
@@ -79,7 +79,7 @@ impl Scenario {
         warnings
     }
 
-    /// Whether observers give up on a live node even if no heartbeat is late or lost.
+    /// Whether observers can give up on a live node even if no heartbeat is lost or notably late.
     pub fn has_too_short_timeout(&self) -> bool {
         let Some(silence) = self.detector_silence() else { return false };
         let interval = self.heartbeat_timing().interval;
@@ -101,13 +101,8 @@ impl Scenario {
             }
         }
 
-        // A timeout of exactly one interval is only enough if no heartbeat is slower than the last.
-        let latency_varies = || {
-            let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);
-            latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))
-        };
-        silence.since == SilenceStart::LastHeartbeat
-            && (tolerated < interval || (tolerated == interval && latency_varies()))
+        // With a timeout of exactly one interval, a microsecond of jitter is enough.
+        silence.since == SilenceStart::LastHeartbeat && tolerated <= interval
     }
 }
 
@@ -467,7 +462,7 @@ mod tests {
     #[test]
     fn a_timeout_causes_no_warning_if_another_setting_makes_up_for_it() {
         for (timeout, remedy, words) in [
-            ("500ms", "verdict.confirm_after = '3s'", "will be declared dead"),
+            ("500ms", "verdict.confirm_after = '3s'", "can be declared dead"),
             ("1h", "network = { transport = 'tcp', on_disconnect = 'suspect' }", "no crash can be"),
         ] {
             for (line, is_expected) in [("", true), (remedy, false)] {

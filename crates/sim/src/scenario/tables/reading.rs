@@ -366,7 +366,13 @@ fn read_actions_and_clients(
     let actions = table.optional_table("actions", |table| Actions::read(table, &()));
     let FaultReadContext { cluster, has_leader, .. } = *context;
     let is_elected_by_majority = has_leader && cluster.non_members() == 0;
-    let for_clients = ClientsReadContext { cluster, has_leader, is_elected_by_majority, actions };
+    let for_clients = ClientsReadContext {
+        cluster,
+        has_leader,
+        is_topology_unknown: cluster.monitors == UNKNOWN_NODE_COUNT,
+        is_elected_by_majority,
+        actions,
+    };
     let clients = table.optional_table("clients", |table| Clients::read(table, &for_clients));
 
     if let Some(actions) = actions
