@@ -90,12 +90,12 @@ impl EventDescriber<'_> {
             Event::DeclaredAlive(pair) => {
                 by_observer(pair, format!("declares {subject} alive again for the cluster"))
             }
-            Event::HeartbeatReceived { pair, sent } => {
+            Event::HeartbeatReceived { pair, .. } => {
                 // A heartbeat that came directly already has the line of its message.
                 if !context.is_observer(pair.observer) || self.came_directly(position, pair) {
                     return None;
                 }
-                let action = format!("learns that {subject} was alive at {}", format_time(*sent));
+                let action = format!("receives a heartbeat of {subject} through another node");
                 ("heartbeat through another node", by_node(&pair.observer, &action))
             }
         };

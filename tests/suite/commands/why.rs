@@ -322,6 +322,13 @@ fn why_blames_what_has_delayed_or_prevented_a_detection() {
 #[test]
 fn why_names_the_faults_and_the_observer_behind_a_wrong_opinion() {
     let rows = [
+        // The event only has the time at which the other node sent its table.
+        (
+            "why b.toml --nodes=10 --set=topology=gossip --set=timeout=5s \
+             --set=faults=[{kind='partition',isolate='n3..n4',at='30s',for='12s'}]",
+            "through another node",
+            "was alive at",
+        ),
         (
             "why b.toml --wrong-opinion=1 --nodes=1 \
              --set=faults=[{kind='pause',nodes='n0',at='29s',for='0.01s'}] \
