@@ -104,7 +104,7 @@ impl Shown {
 
 pub(super) const MESSAGES: Column = Column::plain(Metric::MessagesPerSecond);
 const BYTES: Column = Column::plain(Metric::BytesPerSecond);
-pub(super) const BUSIEST: Column = Column::plain(Metric::BusiestNodeMessagesPerSecond);
+const BUSIEST: Column = Column::plain(Metric::BusiestNodeMessagesPerSecond);
 pub(crate) const COSTS: [Column; 4] =
     [MESSAGES, BYTES, BUSIEST, Column::plain(Metric::MessagesBetweenRegionsPerSecond)];
 
@@ -194,7 +194,7 @@ fn wrong_opinions(table: &ResultTable) -> Column {
 fn is_proportional_to_messages(table: &ResultTable, cost: Column) -> bool {
     let per_message = table
         .visible_rows()
-        .filter_map(|one| Some(one.estimate_in(cost)?.value / one.value(MESSAGES.metric)?));
+        .filter_map(|one| Some(one.value(cost.metric)? / one.value(MESSAGES.metric)?));
     let lowest = per_message.clone().fold(f64::INFINITY, f64::min);
     let mut highest = per_message.fold(0.0, f64::max);
 
