@@ -632,7 +632,7 @@ fn notes_state_their_facts_briefly() {
         ),
         (
             &format!("sweep b.toml --set=topology=gossip --sweep=timeout=8s,9s {split}"),
-            "hbsim counts all other live nodes, on both sides of a partition",
+            "all live nodes on both sides of a partition have a vote",
             "",
         ),
         (
