@@ -69,7 +69,9 @@ export const cascade: Figure = {
     const { nodes, metrics, until } = run.recording;
     const removed = nodes.filter((node) => node.verdicts.length > 0).length;
     const failed = formatRoughly(100 * (1 - (metrics.availability ?? 1)));
-    const end = metrics.unrecovered_runs ? "Some nodes are still overloaded or out of service by then." : "The cluster recovers.";
+    const end = metrics.unrecovered_runs
+      ? "Some nodes are still overloaded or out of service by then."
+      : "The cluster recovers.";
     const sentence = `One pause takes ${removed ? counted(removed, "node") : "no node"} out of service, and ${failed} % of the requests in ${until} s fail. ${end}`;
     return { sentence, runs: [run], playback: { from: 0, until, speed: 4, still: until } };
   },
