@@ -184,9 +184,15 @@ fn the_series_of_an_own_scenario_scales_the_timeout_and_if_necessary_the_interva
         ("without a goal for speed, the timeout is just long enough", "--survive 18s", "5s", "35s"),
         (
             "settings of --set that meet the goals stay",
+            "--detect 10s --set topology.interval=4s --set detector.misses=2",
+            "4s",
+            "8s",
+        ),
+        (
+            "unless the timeout is only one interval",
             "--detect 10s --set topology.interval=4s --set detector.misses=1",
-            "4s",
-            "4s",
+            "2.5s",
+            "8s",
         ),
         ("otherwise they change", "--detect 10s --set detector.misses=4", "2.5s", "8s"),
         ("near goals need more heartbeats", "--detect 10s --survive 6s", "1.5s", "10s"),
