@@ -55,7 +55,7 @@ test("the visitor's settings are the start of the search, also in its command", 
   await open(page, "#/tune?detect=40&nodes=50");
   await page.getByText("My current settings").click();
   await page.getByLabel("session.timeout.ms").fill("60000");
-  await expectAfterSearch(answer(page)).toContainText(/35\ss instead of 60\ss/);
+  await expectAfterSearch(answer(page)).toContainText(/35\ss \(p99\) instead of 60\ss/);
   await page.getByRole("button", { name: "Copy as Markdown" }).click();
   const command = (await page.evaluate(() => navigator.clipboard.readText())).match(/^hbsim tune .*$/m)?.[0];
   await expectAfterSearch(answer(page)).toHaveText(JSON.parse(shell(`${command} --format json`)).answer);
