@@ -173,9 +173,12 @@ pub(crate) fn detection_time(table: &ResultTable) -> Column {
 }
 
 /// The false positives per day, or their count if a row has a single incident, or nodes that are
-/// marked down once and stay so.
+/// marked down once and stay so. Such nodes only change the unit if all rows are measured for
+/// equally long, because their counts could not be compared otherwise.
 pub(crate) fn false_positives(table: &ResultTable) -> Column {
-    if table.all.iter().any(|one| one.has_single_incident || one.has(Metric::StuckDown)) {
+    let has_single_incident = table.all.iter().any(|one| one.has_single_incident);
+    let are_equally_long = table.shared(|one| one.measured).is_some();
+    if has_single_incident || (are_equally_long && table.has_any(Metric::StuckDown)) {
         Column::with_interval(Metric::FalsePositivesPerRun)
     } else {
         Column::with_interval(Metric::FalsePositivesPerDay)

@@ -114,6 +114,22 @@ fn show_gives_false_positives_and_wrong_opinions_the_usual_unit_unless_their_nam
 }
 
 #[test]
+fn nodes_that_stay_marked_down_only_change_the_unit_if_all_rows_are_equally_long() {
+    let stuck_down = "--set faults=[] --set loss=1";
+    let single_incident = "--set faults=[{kind='pause',nodes='n1',at='30s',for='9s'}]";
+    for (world, axis, heading) in [
+        (stuck_down, "seed=1,2", "false positives in 60 s"),
+        (stuck_down, "duration=1m,2m", "false positives per day"),
+        (stuck_down, "warmup=0s,1s", "false positives per day"),
+        (single_incident, "duration=1m,2m", "false positives per run"),
+    ] {
+        let table = text(&format!("sweep game {world} --sweep {axis} --format markdown"));
+        let headings = table.lines().find(|line| line.starts_with('|')).expect("a table");
+        assert!(headings.contains(heading), "{world} --sweep {axis}: {headings}");
+    }
+}
+
+#[test]
 fn show_leaves_the_core_columns_of_the_csv_as_they_are() {
     let [usual, chosen] = ["", "--show flaps,bytes_per_s,crashes"].map(|options| {
         let csv = text(&format!("{TOPOLOGIES} --format csv {options}"));
