@@ -2,6 +2,7 @@
 //! the price in the headline.
 
 use hbsim_base::units::{format_seconds, percent, round_with, short_number};
+use hbsim_sim::results::{DetectedBy, Statistic};
 
 use crate::tune::goals::Goals;
 use crate::tune::node_fault::NodeFault;
@@ -114,7 +115,17 @@ impl Figure {
                 } else {
                     ""
                 };
-                format!("a single crash{whose} is detected within {value} ({statistic})")
+                let goal = goals.detection_or_default();
+                let time = match (goal.statistic, goal.detected_by) {
+                    (Statistic::Mean, DetectedBy::Authority) => {
+                        format!("after at most {value} on average")
+                    }
+                    (Statistic::Mean, _) => {
+                        format!("after at most {value} on average ({statistic})")
+                    }
+                    _ => format!("within {value} ({statistic})"),
+                };
+                format!("a single crash{whose} is detected {time}")
             }
             Figure::DetectionOfHang => {
                 format!("a hung application is detected after {value} ({statistic})")
