@@ -81,11 +81,23 @@ fn a_link_in_the_cache_is_not_followed() {
 }
 
 #[test]
+fn without_a_page_it_prints_the_address_of_the_site_if_there_is_one() {
+    let output = play(&scratch("play-no-page"), "", "");
+    let site = env!("CARGO_PKG_HOMEPAGE");
+    if site.is_empty() {
+        assert_ne!(output.code, Some(0));
+        assert!(output.stderr.contains("this builds and opens it: packages/web/build --open"));
+    } else {
+        assert_eq!((output.code, output.stdout.trim_end()), (Some(0), site));
+    }
+}
+
+#[test]
 fn errors_say_what_to_do() {
     let folder = scratch("play-errors");
     fs::write(folder.join("mine.html"), "my own").expect("the folder can be written");
     for (page, arguments, error) in [
-        ("", "", "this builds and opens it: packages/web/build --open"),
+        ("", "--out new.html", "this builds and opens it: packages/web/build --open"),
         (PAGE, "--nodes 5", "name one: hbsim play first"),
         (PAGE, "first --set detector.misses=many", "--set detector.misses=many"),
         (PAGE, "first --seed 1000000000000000", "at most 15 digits"),
