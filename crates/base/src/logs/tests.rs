@@ -450,6 +450,32 @@ fn dates_keep_their_time_zone() {
 }
 
 #[test]
+fn only_real_dates_from_1970_on_are_read() {
+    for (text, is_read) in [
+        ("1969-12-31 23:59", false),
+        ("1970-01-01 00:00", true),
+        ("2285-12-31 23:59:60", true),
+        ("2286-01-01 00:00", false),
+        ("2025-257-01 00:00", false),
+        ("2025-01-01 24:00", false),
+    ] {
+        assert_eq!(Timestamp::leading(text).is_some(), is_read, "{text}");
+    }
+}
+
+#[test]
+fn any_time_can_be_shown() {
+    for (unix, shown) in [
+        (-1.0, "1970-01-01 00:00:00 UTC"),
+        (253_402_300_798.0, "9999-12-31 23:59:58 UTC"),
+        (253_402_300_800.0, "9999-12-31 23:59:59 UTC"),
+        (f64::INFINITY, "9999-12-31 23:59:59 UTC"),
+    ] {
+        assert_eq!(Timestamp { unix, offset: 0.0 }.to_string(), shown);
+    }
+}
+
+#[test]
 fn logs_of_powershell_are_decoded() {
     assert_eq!(decode(b"\xff\xfeo\0k\0"), "ok");
 }

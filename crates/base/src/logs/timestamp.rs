@@ -1,12 +1,16 @@
 //! Times by the wall clock, as logs write them.
 
 use std::fmt;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
+
+use jiff::civil::{DateTime, datetime};
 
 use super::leading_number;
 
 /// The seconds of a day.
 pub(super) const DAY: f64 = 86_400.0;
+/// Unix time counts from here.
+const START_OF_1970: DateTime = datetime(1970, 1, 1, 0, 0, 0, 0);
 
 /// A time by the wall clock.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -40,15 +44,14 @@ impl Timestamp {
         let (second, rest) = rest.strip_prefix(':').and_then(leading_number).unwrap_or((0.0, rest));
         let (offset, rest) = leading_zone(rest).unwrap_or((0.0, rest));
         // The years end about where those of `from_unix` do. A leap second has the number 60.
-        if year >= 2286.0 || second >= 61.0 {
+        if !(1970.0..2286.0).contains(&year) || second >= 61.0 {
             return None;
         }
 
-        // `humantime` checks the date and converts it. The seconds and the zone are added after.
-        let [year, month, day, hour, minute] = [year, month, day, hour, minute].map(f64::trunc);
-        let local = format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:00Z");
-        let since_1970 = humantime::parse_rfc3339(&local).ok()?.duration_since(UNIX_EPOCH).ok()?;
-        let unix = since_1970.as_secs_f64() + second - offset;
+        // `jiff` checks the date and converts it. The seconds and the zone are added after.
+        let [month, day, hour, minute] = [month, day, hour, minute].map(|number| number as i8);
+        let local = DateTime::new(year as i16, month, day, hour, minute, 0, 0).ok()?;
+        let unix = local.duration_since(START_OF_1970).as_secs_f64() + second - offset;
         Some((Timestamp { unix, offset }, rest))
     }
 
@@ -57,23 +60,20 @@ impl Timestamp {
         Timestamp { unix: self.unix + seconds, ..self }
     }
 
-    /// The date and the time in its own zone: `2024-05-17T03:02:10Z`. The text always ends in `Z`,
-    /// even if that zone is not UTC.
-    fn local(self) -> String {
-        /// Later dates cannot be written in this form.
-        const END_OF_9999: f64 = 253_402_300_799.0;
-        let seconds = (self.unix + self.offset).clamp(0.0, END_OF_9999) as u64;
-        humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_secs(seconds)).to_string()
+    /// The date and the time in its own zone. A damaged log can lead to any number of seconds, so
+    /// they are limited to the years from 1970 to 9999.
+    fn local(self) -> DateTime {
+        START_OF_1970.saturating_add(Duration::from_secs((self.unix + self.offset) as u64))
     }
 
     /// The date: `2024-05-17`.
     pub(crate) fn date(self) -> String {
-        self.local()[.."2024-05-17".len()].to_owned()
+        self.local().date().to_string()
     }
 
     /// The time of day: `03:02:10`.
     pub(crate) fn time_of_day(self) -> String {
-        self.local()["2024-05-17T".len()..].replace('Z', "")
+        format!("{:.0}", self.local().time())
     }
 
     /// The time zone: `UTC`, `+02:00`.
