@@ -40,7 +40,12 @@ fn check(seeds: impl IntoIterator<Item = u64>) {
         must_hold(setting.past_does_not_change(&faults[..FAULTS - 1], faults[FAULTS - 1]));
 
         let Some(quiet) = quiet_variant(generated, &faults) else { return false };
-        let healing = setting_of(&quiet).everything_heals(&faults, &LATE);
+        let mut healing = setting_of(&quiet).everything_heals(&faults, &LATE);
+        // Each missed deadline starts a probation anew, so only a node without one must come back.
+        if healing.is_err() && misses_deadlines(&quiet) {
+            let forgiving = quiet.changed(&["verdict.probation", "verdict.successes"], "");
+            healing = setting_of(&forgiving.expect("it is valid")).everything_heals(&faults, &LATE);
+        }
         if healing.is_err() && makes_rare_mistakes(&quiet) {
             return false;
         }
@@ -105,6 +110,16 @@ fn quiet_variant(generated: &Generated, faults: &[Fault]) -> Option<Generated> {
         Vec::from_iter(faults.iter().copied().filter(|fault| is_gossip && fault.end == NEVER));
     let outcome = first_run(&setting_of(&quiet).with(&lasting, &["duration=1h"])).outcome;
     (outcome.wrong_opinion_nanos == 0 && outcome.false_downtime_nanos == 0).then_some(quiet)
+}
+
+/// Whether live nodes are suspected even without faults. If the next heartbeat always comes before
+/// the confirmation, no metric shows that.
+fn misses_deadlines(quiet: &Generated) -> bool {
+    let Some(hasty) = quiet.changed(&["verdict.confirm_after", "verdict.confirm_jitter"], "")
+    else {
+        return false;
+    };
+    first_run(&setting_of(&hasty).with(&[], &[])).outcome.wrong_opinion_nanos > 0
 }
 
 /// Gossip takes random paths, so one quiet hour does not rule out a mistake without any fault.
