@@ -61,23 +61,53 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
 
-  registries:
+  crates:
     needs: publish
     # CONTRIBUTING.md says what the registries need first.
     if: vars.PUBLISH_TO_REGISTRIES == 'true'
     runs-on: ubuntu-24.04
-    permissions:
-      contents: read
-      id-token: write
+    # This also ends the loop below, if the registry never lets it through.
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/rust
-      - run: cargo publish --locked --workspace
+      - name: Publish the crates that are still missing
+        # With this, a pipe fails if any of its commands does.
+        shell: bash
         env:
           CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
+        run: |
+          repository=$(sed -n 's/^repository = "\([^"]*\)".*/\1/p' Cargo.toml)
+          while true; do
+            missing=()
+            for crate in hbsim hbsim-{base,bridge,engine,report,sim}; do
+              # A stranger's crate with this name and version has another repository. Cargo then refuses to go on.
+              published=$(cargo info --registry crates-io "$crate@${GITHUB_REF_NAME#v}" || true)
+              grep --quiet --line-regexp --fixed-strings "repository: $repository" <<<"$published" || missing+=(--package "$crate")
+            done
+            if [ ${#missing[@]} = 0 ] || cargo publish --locked "${missing[@]}" 2>&1 | tee "$RUNNER_TEMP/publish.log"; then
+              exit 0
+            fi
+
+            # The registry accepts five new crates at once, and then one every ten minutes. Any other error is final.
+            grep --quiet "status 429" "$RUNNER_TEMP/publish.log" || exit 1
+            echo "The registry's rate limit is reached. The next attempt is in ten minutes."
+            sleep 10m
+          done
+
+  wheels:
+    needs: publish
+    if: vars.PUBLISH_TO_REGISTRIES == 'true'
+    runs-on: ubuntu-24.04
+    permissions:
+      id-token: write
+    steps:
       - uses: actions/download-artifact@v8
         with:
           name: dist
           path: files
       - run: mkdir dist && mv files/*.whl dist
       - uses: pypa/gh-action-pypi-publish@release/v1
+        with:
+          # So a second run continues where the first has stopped.
+          skip-existing: true
