@@ -82,7 +82,7 @@ jobs:
             missing=()
             for crate in hbsim hbsim-{base,bridge,engine,report,sim}; do
               # A stranger's crate with this name and version has another repository. Cargo then refuses to go on.
-              published=$(cargo info --registry crates-io "$crate@${GITHUB_REF_NAME#v}" || true)
+              published=$(cargo info --registry crates-io "$crate@${GITHUB_REF_NAME#v}" 2>/dev/null || true)
               grep --quiet --line-regexp --fixed-strings "repository: $repository" <<<"$published" || missing+=(--package "$crate")
             done
             if [ ${#missing[@]} = 0 ] || cargo publish --locked "${missing[@]}" 2>&1 | tee "$RUNNER_TEMP/publish.log"; then
