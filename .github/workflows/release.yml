@@ -90,7 +90,7 @@ jobs:
             fi
 
             # The registry accepts five new crates at once, and then one every ten minutes. Any other error is final.
-            grep --quiet "status 429" "$RUNNER_TEMP/publish.log" || exit 1
+            grep --quiet --extended-regexp "(status|got) 429" "$RUNNER_TEMP/publish.log" || exit 1
             echo "The registry's rate limit is reached. The next attempt is in ten minutes."
             sleep 10m
           done
