@@ -214,7 +214,14 @@ enum Message {
     Report {
         number: u64,
         opinions: Vec<(Id, bool)>,
+        reason: ReportReason,
     },
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord, Clone, Copy)]
+enum ReportReason {
+    Tick,
+    ChangedOpinion,
 }
 
 #[derive(Default, Clone)]
@@ -243,6 +250,8 @@ struct Simulation<'a> {
     now: Time,
     /// A `BinaryHeap` gives its largest element first, and `Reverse` makes that the earliest.
     queue: BinaryHeap<Reverse<Event>>,
+    /// The packets that were sent most recently, all at one moment.
+    packets: Vec<Packet>,
     machines: Vec<Machine>,
     verdicts: Vec<Verdict>,
     results: Results,
@@ -274,6 +283,7 @@ impl<'a> Simulation<'a> {
             random: Random::seed_from_u64(settings.seed),
             now: Time::ZERO,
             queue: BinaryHeap::new(),
+            packets: Vec::new(),
             machines: vec![machine; settings.nodes + extra_machines],
             verdicts: vec![Verdict::default(); settings.nodes],
             results: Results::default(),
@@ -414,7 +424,7 @@ impl Simulation<'_> {
             }
             // A coordinator repeats all its opinions, because a report may have been lost.
             Topology::Hierarchical { .. } if me != monitor => {
-                self.report(me, self.settings.observed_by(me));
+                self.report(me, self.settings.observed_by(me), ReportReason::Tick);
             }
             _ => {}
         }
@@ -430,7 +440,7 @@ impl Simulation<'_> {
                     self.hear_of(me, node, number);
                 }
             }
-            Message::Report { number, opinions } => {
+            Message::Report { number, opinions, .. } => {
                 for (node, considers_dead) in opinions {
                     let belief = &mut self.machines[me].beliefs[node];
                     if number > belief.newest_number {
@@ -442,7 +452,7 @@ impl Simulation<'_> {
         }
     }
 
-    fn report(&mut self, coordinator: Id, nodes: Vec<Id>) {
+    fn report(&mut self, coordinator: Id, nodes: Vec<Id>, reason: ReportReason) {
         let machine = &mut self.machines[coordinator];
         machine.number += 1;
         let number = machine.number;
@@ -450,7 +460,8 @@ impl Simulation<'_> {
         for node in nodes {
             opinions.push((node, machine.beliefs[node].considers_dead));
         }
-        self.send(coordinator, self.settings.monitor(), Message::Report { number, opinions });
+        let report = Message::Report { number, opinions, reason };
+        self.send(coordinator, self.settings.monitor(), report);
     }
 }
 
@@ -495,7 +506,7 @@ impl Simulation<'_> {
         // A coordinator does not keep news until its next regular report.
         let is_coordinator = observer > self.settings.monitor();
         if is_coordinator {
-            self.report(observer, vec![node]);
+            self.report(observer, vec![node], ReportReason::ChangedOpinion);
         }
         self.score_opinion(node, considers_dead);
     }
@@ -503,14 +514,47 @@ impl Simulation<'_> {
 
 // 5. The network
 
+/// After a pause, a machine can have several messages for the same receiver at once. They travel
+/// together in one packet, and so keep their order. Only the two kinds of reports are not mixed.
+struct Packet {
+    sent: Time,
+    link: (Id, Id),
+    reason: Option<ReportReason>,
+    /// `None` if the packet is lost.
+    arrival: Option<Time>,
+}
+
 impl Simulation<'_> {
     fn send(&mut self, from: Id, to: Id, message: Message) {
         self.results.messages += 1;
-        if self.is_blocked(from, to) || self.random.random_bool(self.settings.loss) {
+        if self.is_blocked(from, to) {
             return;
         }
-        let latency = seconds(self.settings.latency.sample(&mut self.random));
-        self.schedule(self.now + latency, to, Action::Receive { from, message });
+        if let Some(time) = self.arrival((from, to), &message) {
+            self.schedule(time, to, Action::Receive { from, message });
+        }
+    }
+
+    /// When a message that is sent now arrives, or `None` if it is lost.
+    fn arrival(&mut self, link: (Id, Id), message: &Message) -> Option<Time> {
+        let reason = match message {
+            Message::Report { reason, .. } => Some(*reason),
+            _ => None,
+        };
+        self.packets.retain(|packet| packet.sent == self.now);
+        for packet in &self.packets {
+            if packet.link == link && packet.reason == reason {
+                return packet.arrival;
+            }
+        }
+
+        let arrival = if self.random.random_bool(self.settings.loss) {
+            None
+        } else {
+            Some(self.now + seconds(self.settings.latency.sample(&mut self.random)))
+        };
+        self.packets.push(Packet { sent: self.now, link, reason, arrival });
+        arrival
     }
 
     fn is_blocked(&self, from: Id, to: Id) -> bool {
