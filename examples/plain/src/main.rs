@@ -360,7 +360,11 @@ impl<'a> Simulation<'a> {
         // Like most real programs, a machine looks at its timers before it reads its messages. So
         // after a long pause, a monitor declares all nodes dead, although their heartbeats wait.
         let mut backlog = std::mem::take(&mut machine.backlog);
-        backlog.sort_by_key(|action| matches!(action, Action::Receive { .. }));
+        backlog.sort_by_key(|action| match action {
+            Action::CheckTimeouts => 0,
+            Action::Tick => 1,
+            _ => 2,
+        });
         for action in backlog {
             self.work(me, action);
         }
