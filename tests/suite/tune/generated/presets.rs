@@ -99,7 +99,8 @@ fn plain_runs_keep_the_promises_of_a_recommendation_for_each_system() {
             let json = promised_in(&tune("goals", &generated, &[&goal]));
             if json.is_object() {
                 for promise in (Recommendation { generated: generated.clone(), json }).try_times() {
-                    assert!(promise.is_kept, "{} {goal}: {}", system.name(), promise.what);
+                    let is_kept = promise.is_kept || promise.fails_by_chance;
+                    assert!(is_kept, "{} {goal}: {}", system.name(), promise.what);
                     checked += 1;
                 }
             }

@@ -144,6 +144,8 @@ pub(super) struct Promise {
     generated: Generated,
     pub what: String,
     pub is_kept: bool,
+    /// It only seems broken in the first few trials, and many more show that it is kept.
+    pub fails_by_chance: bool,
     /// For a survived length: whether a fault that is a third longer does harm.
     is_tight: Option<bool>,
 }
@@ -215,7 +217,8 @@ fn try_promises(generated: &Generated) -> Vec<Promise> {
 
 impl Recommendation {
     fn promise(&self, what: String, is_kept: bool) -> Promise {
-        Promise { generated: self.generated.clone(), what, is_kept, is_tight: None }
+        let generated = self.generated.clone();
+        Promise { generated, what, is_kept, fails_by_chance: false, is_tight: None }
     }
 
     /// Each promised time in words, and whether plain runs keep it.
@@ -290,6 +293,7 @@ impl Recommendation {
         }
         let share = self.worst_share(fault, promised, TRIALS, any_harm);
         let what = format!("{name} = {promised}, but a share of {share} is harmful");
+        let mut fails_by_chance = false;
         if share > HARMLESS_SHARE {
             // So few trials exceed a harmless share by chance. More must show how bad it is.
             let share_of = |length, trials| self.worst_share(fault, length, trials, any_harm);
@@ -299,6 +303,7 @@ impl Recommendation {
                 share_of(promised, TRIALS_FOR_RARE_HARM) <= HARMLESS_BY_CHANCE,
                 "beyond chance: {what}"
             );
+            fails_by_chance = is_harmless(|trials| share_of(promised, trials));
         }
 
         // Mostly a few trials show the harm. A stall may only have been assumed to matter.
@@ -307,7 +312,7 @@ impl Recommendation {
                 self.worst_share(fault, promised / SHARE_OF_TRUE_LENGTH, trials, all_harm) > 0.0
             })
         });
-        Some(Promise { is_tight, ..self.promise(what, share <= HARMLESS_SHARE) })
+        Some(Promise { is_tight, fails_by_chance, ..self.promise(what, share <= HARMLESS_SHARE) })
     }
 
     /// A node whose round trips take the promised time longer is not declared dead.
