@@ -257,7 +257,28 @@ impl Recommendation {
         self.generated.scenario.faults.iter().any(|fault| fault.kind() == kind)
     }
 
-    /// The scenario keeps its faults, but its failures are replaced by one that lasts.
+    /// The recurring faults of a monitor or a coordinator. `tune` says that its detection times
+    /// leave them out.
+    fn faults_of_observers(&self) -> Vec<&toml::Value> {
+        let Generated { table, scenario, .. } = &self.generated;
+        let cluster = scenario.cluster();
+        let written = table.get("faults").and_then(toml::Value::as_array).into_iter().flatten();
+        let written = written.filter(|keys| !is_of_kind(keys, &["none"]));
+
+        let mut faults = Vec::new();
+        for (keys, fault) in written.zip(scenario.own_faults()) {
+            if cluster.non_members() > 0
+                && fault.implementation().affects_observers(&cluster)
+                && fault.period().or(fault.fixed_period()).is_some()
+            {
+                faults.push(keys);
+            }
+        }
+        faults
+    }
+
+    /// The scenario keeps the faults that the detection time covers, but its failures are replaced
+    /// by one that lasts.
     fn with_lasting_failure(&self, rest: f64) -> Scenario {
         let has_leader = ["leader", "lease"].contains(&self.generated.scenario.topology.kind());
         let kind = if self.has_fault("hang") { "hang" } else { "crash" };
@@ -266,11 +287,11 @@ impl Recommendation {
             if has_leader { "leader" } else { "random:1" }
         );
         let failure = self.with_fault(&crash, rest);
-        self.scenario(
-            &self.generated.without_faults(|fault| is_of_kind(fault, &["hang", "crash"])),
-            &failure,
-        )
-        .expect("any node can crash")
+        let left_out = self.faults_of_observers();
+        let rest = self.generated.without_faults(|fault| {
+            is_of_kind(fault, &["hang", "crash"]) || left_out.contains(&fault)
+        });
+        self.scenario(&rest, &failure).expect("any node can crash")
     }
 
     fn try_detection(&self) -> Option<Promise> {

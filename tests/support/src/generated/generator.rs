@@ -534,7 +534,7 @@ impl Generated {
     }
 
     /// The same scenario without some of its own faults.
-    pub fn without_faults(&self, is_removed: fn(&Value) -> bool) -> Generated {
+    pub fn without_faults(&self, is_removed: impl Fn(&Value) -> bool) -> Generated {
         let mut table = self.table.clone();
         if let Some(Value::Array(faults)) = table.get_mut("faults") {
             faults.retain(|fault| !is_removed(fault));
