@@ -288,10 +288,10 @@ impl Recommendation {
         );
         let failure = self.with_fault(&crash, rest);
         let left_out = self.faults_of_observers();
-        let rest = self.generated.without_faults(|fault| {
+        let without_failures = self.generated.without_faults(|fault| {
             is_of_kind(fault, &["hang", "crash"]) || left_out.contains(&fault)
         });
-        self.scenario(&rest, &failure).expect("any node can crash")
+        self.scenario(&without_failures, &failure).expect("any node can crash")
     }
 
     fn try_detection(&self) -> Option<Promise> {
