@@ -189,7 +189,7 @@ fn json_setting<'a>(advice: &Advice, review: &'a Review) -> JsonSetting<'a> {
         },
         figures: numbers,
         misses: has_verdict.then_some(misses),
-        problem: review.breakdown.map(|breakdown| breakdown_text(advice, breakdown)),
+        problem: review.breakdown.map(breakdown_text),
         warnings: setting.warnings(),
     }
 }

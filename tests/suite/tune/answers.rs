@@ -202,7 +202,7 @@ fn settings_are_only_changed_if_that_is_needed_and_helps() {
         "",
         "tune etcd-raft --nodes 2 --survive 60s",
         1,
-        "before a crashed leader had a successor",
+        "were still undetected when their trial ended",
     );
     assert_answer(
         "",
