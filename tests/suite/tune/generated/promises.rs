@@ -66,7 +66,10 @@ const TIME_TOLERANCE: f64 = 0.1;
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_where_they_once_failed() {
     let checked = for_each_past_failure(|generated| {
-        let promises = try_promises(generated);
+        let mut promises = try_promises(generated);
+        if promises.is_empty() {
+            promises = try_review_with_undetected_crash(generated);
+        }
         assert!(!promises.is_empty(), "nothing is promised");
         let notice =
             generated.table.get("notice").and_then(toml::Value::as_str).unwrap_or_default();
@@ -213,6 +216,20 @@ fn try_promises(generated: &Generated) -> Vec<Promise> {
         println!("seed {}: {what}; kept: {is_kept}", generated.seed());
     }
     promises
+}
+
+/// One undetected crash makes a setting fail the trials, and chance decides whether they include
+/// such a rare case. The table still has all figures, so plain runs must keep them.
+fn try_review_with_undetected_crash(generated: &Generated) -> Vec<Promise> {
+    assert!(!generated.table.contains_key("try"), "nothing is recommended");
+    let generated = with_conditions(generated);
+    let json = tune(&generated, &[])["current"].take();
+    let problem = json["problem"].as_str().unwrap_or_default();
+    assert!(problem.contains("undetected") && json["detection"]["high"].is_number(), "{json}");
+
+    let review = Recommendation { generated, json };
+    review.assert_same_count();
+    review.try_times()
 }
 
 impl Recommendation {
