@@ -19,6 +19,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import tomllib
 import venv
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -124,6 +125,16 @@ def check_wheel(dist: Path, tag: str) -> None:
     check_digests(wheel.name, [programs / "hbsim"], dist)
 
 
+def check_profiles(crate: Path) -> None:
+    """If a profile names a package that the crate does not use, everybody who installs it gets a warning."""
+    manifest = tomllib.loads((crate / "Cargo.toml").read_text(encoding="utf-8"))
+    lock = tomllib.loads((crate / "Cargo.lock").read_text(encoding="utf-8"))
+    used = {package["name"] for package in lock["package"]}
+    for name, profile in manifest["profile"].items():
+        for package in profile.get("package", {}):
+            assert package in used, f"remove {package} from [profile.{name}.package] in Cargo.toml"
+
+
 def check_crate(dist: Path) -> None:
     # The libraries are not published yet, so Cargo must take them from here.
     patches = []
@@ -134,7 +145,9 @@ def check_crate(dist: Path) -> None:
 
     [program] = dist.glob("hbsim-[0-9]*.crate")
     shutil.unpack_archive(program, "crates", "gztar")
-    run(["cargo", "install", "--locked", *patches, "--path", Path("crates", program.stem), "--root", "installed"])
+    source = Path("crates", program.stem)
+    check_profiles(source)
+    run(["cargo", "install", "--locked", *patches, "--path", source, "--root", "installed"])
     check_digests(program.name, [Path("installed/bin/hbsim").absolute()], dist)
 
 
